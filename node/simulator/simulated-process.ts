@@ -83,7 +83,6 @@ const instant = new Set(
 );
 const shells = new Set(['sh', 'bash', 'ash', 'dash']);
 const baseName = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
-const unquote = (text: string): string => text.replace(/(["'])(.*?)\1/g, '$2');
 const withoutComments = (script: string): string => script.replace(/("[^"]*"|'[^']*')|(?<![^\s;&|])#.*/g, '$1');
 
 function runSleep(args: readonly string[], walk: Walk): void {
@@ -134,11 +133,20 @@ const isEndless = (script: string): boolean =>
   /\bwhile\s+(true|:|\[\s*1\s*\])\s*[;\n]/.test(script) && !/\b(break|exit|return|exec)\b/.test(script);
 
 /** Simulates `a; b && c || d`. A script with loops, functions or substitutions counts as one unknown program. */
-function runScript(script: string, walk: Walk): void {
-  // a keyword counts only at the start of a command, which includes the script of an inner `sh -c`
-  const hasKeyword = /(^|[;&|({\n]|c ["'])[ \t]*(while|until|for|if|case|function)\b/.test(script);
+function runScript(source: string, walk: Walk): void {
+  // numbered marks stand in for quoted strings, so that nothing in them counts as an operator
+  const strings: string[] = [];
+  const script = source
+    .replace(/"[^"]*"|'[^']*'/g, (quoted) =>
+      quoted.startsWith('"') && quoted.includes('$(') ? quoted : `\ue000${strings.push(quoted.slice(1, -1)) - 1}\ue000`,
+    )
+    .replace(/\\\n/g, '')
+    .replace(/(&&|\|\|)\s+/g, '$1 ');
+  const unquote = (word: string): string => word.replace(/\ue000(\d+)\ue000/g, (_, i) => strings[Number(i)] ?? '');
+  // a keyword counts only at the start of a command
+  const hasKeyword = /(^|[;&|({\n])[ \t]*(while|until|for|if|case|function)\b/.test(script);
   if (hasKeyword || /[|`&]\s*$|\$\(|[^|]\|[^|]|[^&>]&[^&>1-9]/.test(script)) {
-    if (isEndless(script)) walk.forever = true;
+    if (isEndless(source)) walk.forever = true;
     else runUnknown(walk);
     return;
   }
@@ -147,7 +155,11 @@ function runScript(script: string, walk: Walk): void {
     const operator = parts[i - 1];
     const skip = (operator === '&&' && walk.lastCode !== 0) || (operator === '||' && walk.lastCode === 0);
     const text = (parts[i] ?? '').trim().replace(/\d?>{1,2}\s*\S+/g, '');
-    const words = text.match(/(?:[^\s"']+|"[^"]*"|'[^']*')+/g)?.map(unquote) ?? [];
+    const words =
+      text
+        .replace(/^(\w+=\S*\s*)+/, '')
+        .match(/\S+/g)
+        ?.map(unquote) ?? [];
     if (skip || words.length === 0) continue;
     const printed = walk.lines.length;
     runCommand(words, walk);
