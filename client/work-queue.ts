@@ -53,6 +53,8 @@ export class WorkQueue {
   readonly #clock: Clock;
   readonly #log: Log;
   readonly #waiting = new Map<string, number>();
+  /** the oldest waiting key comes next. A new iterator would have to skip all deleted entries */
+  #oldest: MapIterator<[string, number]> | undefined;
   readonly #busy = new Set<string>();
   readonly #dirty = new Set<string>();
   readonly #delayed = new Map<string, { dueMs: number; cancel: () => void }>();
@@ -161,8 +163,11 @@ export class WorkQueue {
     if (!reconcile) return;
     const workers = this.#options.workers ?? workersDefault;
     while (this.#busy.size < workers) {
-      const next = this.#waiting.entries().next();
-      if (next.done) return;
+      const next = (this.#oldest ??= this.#waiting.entries()).next();
+      if (next.done) {
+        this.#oldest = undefined;
+        return;
+      }
       const [key, addedMs] = next.value;
       this.#waiting.delete(key);
       this.#busy.add(key);
