@@ -37,8 +37,11 @@ export async function main(argv: readonly string[]): Promise<void> {
 process.noDeprecation = true;
 // Exit quietly if the reader closes the pipe, as in `kuorum logs front | head`. A command that must keep running
 // prevents this exit by adding its own 'error' listener to stdout.
-process.stdout.on('error', () => {
-  if (process.stdout.listenerCount('error') === 1) process.exit(0);
+process.stdout.on('error', ({ code, message }: NodeJS.ErrnoException) => {
+  if (process.stdout.listenerCount('error') > 1) return;
+  if (code === 'EPIPE' || code === 'ECONNRESET') process.exit(0);
+  process.stderr.write(`kuorum: cannot write the output: ${message}\n`);
+  process.exit(1);
 });
 // a message that cannot be written, as in `kuorum run … 2>&1 | head -1`, must not change the exit code
 process.stderr.on('error', () => {});
