@@ -27,6 +27,8 @@ const defaultPolicy = {
       ],
     },
     { level: 'Metadata', verbs: ['get', 'list', 'watch'], resources: [{ group: '', resources: ['secrets'] }] },
+    // over a WebSocket, these are GET requests
+    { level: 'Metadata', resources: [{ group: '', resources: ['pods/exec', 'pods/attach', 'pods/portforward'] }] },
     { level: 'None', verbs: ['get', 'list', 'watch'] },
     { level: 'Metadata' },
   ],

@@ -73,15 +73,19 @@ void t.test('an unknown field in otlp.auditPolicy is logged', async (t) => {
   t.strictSame(warnings, [{ flag: 'otlp.auditPolicy', field: 'rules[0].verb' }]);
 });
 
-void t.test('the default audit policy records each way of reading a Secret, and no other reads', async (t) => {
-  const layout = layoutOf({ ...parseClusterConfig('', 'c'), dataDir: t.testdir({ logs: {} }) });
-  const { policy, sink } = auditToFile(layout, 'replica-1', silentLog);
-  for (const verb of ['get', 'list', 'watch']) {
-    const levels = ['secrets', 'pods'].map((resource) => policy(undefined, requestInfo({ verb, resource })).level);
-    t.strictSame(levels, ['Metadata', 'None'], verb);
-  }
-  await sink.close();
-});
+void t.test(
+  'the default audit policy records each way of reading a Secret or entering a pod, and no other reads',
+  async (t) => {
+    const layout = layoutOf({ ...parseClusterConfig('', 'c'), dataDir: t.testdir({ logs: {} }) });
+    const { policy, sink } = auditToFile(layout, 'replica-1', silentLog);
+    for (const verb of ['get', 'list', 'watch']) {
+      const levels = ['secrets', 'pods'].map((resource) => policy(undefined, requestInfo({ verb, resource })).level);
+      t.strictSame(levels, ['Metadata', 'None'], verb);
+    }
+    t.equal(policy(undefined, requestInfo({ verb: 'get', resource: 'pods', subresource: 'exec' })).level, 'Metadata');
+    await sink.close();
+  },
+);
 
 void t.test('a comma in otlp.headers belongs to the value, unless another header follows it', (t) => {
   const yaml = 'otlp: {endpoint: "http://a", headers: ["fields=pod, node,app", "a=1, b=2,", "c=3%2Cd=4"]}';

@@ -59,6 +59,8 @@ interface Batch {
 export class LogExporter {
   readonly #options: ExporterOptions;
   readonly #positions: Map<string, Position>;
+  /** the positions after the latest batch, which may still wait for the collector */
+  #sending: ReadonlyMap<string, Position> = new Map();
   #events: number;
   #seen: Map<string, Seen>;
   #found: readonly FoundLog[] = [];
@@ -98,6 +100,7 @@ export class LogExporter {
   async #round(signal: AbortSignal): Promise<boolean> {
     this.#scan();
     const batch = await this.#collect();
+    this.#sending = batch.positions;
     const events = this.#options.events?.peek();
     const groups = [...batch.groups, ...(events?.groups ?? [])];
     try {
@@ -105,7 +108,7 @@ export class LogExporter {
     } catch {
       return false; // the signal has aborted; the next process resumes from the saved position
     }
-    for (const [id, position] of batch.positions) this.#positions.set(id, position);
+    for (const [id, position] of batch.positions) if (this.#seen.has(id)) this.#positions.set(id, position);
     if (events !== undefined) {
       this.#options.events?.drop(events.groups.length);
       this.#events = events.revision;
@@ -145,7 +148,7 @@ export class LogExporter {
         seen.set(id, { file, size, isMissing: true });
         continue;
       }
-      const position = this.#positions.get(id);
+      const position = this.#sending.get(id) ?? this.#positions.get(id);
       this.#lost.bytes += size - (position?.file === file ? position.offset : 0);
       this.#positions.delete(id);
     }
