@@ -3,7 +3,7 @@
  * k8s.io/apiserver's healthz.
  */
 import { asError } from '../../base/message-of.ts';
-import { systemClock } from '../../base/clock.ts';
+import { processStartSeconds } from '../../base/metrics/process-metrics.ts';
 import type { Log } from '../../base/log.ts';
 import { goQuote } from '../../api/meta/go-text.ts';
 import { Counts, metric, metricsContentType, Series } from '../../base/metrics/metrics-text.ts';
@@ -62,7 +62,6 @@ async function failureOf(options: HealthOptions, check: HealthCheck): Promise<Er
  * and during a start dozens of checks fail for the same reason.
  */
 class Results {
-  readonly #startSeconds = systemClock.nowMs() / 1000 - process.uptime();
   readonly #last = new Series<number>();
   readonly #total = new Counts();
   readonly #reasons = new Map<string, string>();
@@ -82,7 +81,7 @@ class Results {
       ),
       metric('kubernetes_healthchecks_total', 'counter', 'The results of all health checks.', this.#total.samples),
       metric('process_start_time_seconds', 'gauge', 'Start time of the process since unix epoch in seconds.', [
-        [{}, this.#startSeconds],
+        [{}, processStartSeconds],
       ]),
     ].join('');
   }

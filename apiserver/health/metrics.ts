@@ -1,5 +1,4 @@
 /** The metrics at /metrics, under kube-apiserver's names. */
-import { systemClock } from '../../base/clock.ts';
 import { DurationHistogram, Histogram } from '../../base/metrics/duration-histogram.ts';
 import { histograms, metric, metricsContentType } from '../../base/metrics/metrics-text.ts';
 import { processMetrics } from '../../base/metrics/process-metrics.ts';
@@ -113,7 +112,7 @@ export class ApiServerMetrics {
         match: 'exact',
         handle: (ctx) => {
           const texts = [
-            processMetrics(systemClock),
+            processMetrics(),
             this.#ofEventLoop(),
             this.#requestsText(),
             this.#objectsText(),

@@ -1,5 +1,5 @@
 import { readdirSync } from 'node:fs';
-import { machineTimeMs, type Clock } from '../clock.ts';
+import { machineTimeMs, systemClock } from '../clock.ts';
 import { openFilesLimit } from '../system/descriptor-reserve.ts';
 import { metric } from './metrics-text.ts';
 
@@ -15,16 +15,23 @@ function openFiles(): { open: number; max: number } | undefined {
 const one = (name: string, kind: 'gauge' | 'counter', help: string, value: number): string =>
   metric(name, kind, help, [[{}, value]]);
 
+/** Computed once, because alerts take any change for a restart. */
+export const processStartSeconds = machineTimeMs(systemClock) / 1000 - process.uptime();
+
 /** The process metrics that every Prometheus client library has. */
-export function processMetrics(clock: Clock): string {
+export function processMetrics(): string {
   const { user, system } = process.cpuUsage();
   const { rss, heapUsed, external } = process.memoryUsage();
-  const startS = machineTimeMs(clock) / 1000 - process.uptime();
   const files = openFiles();
   return [
     one('process_cpu_seconds_total', 'counter', 'CPU time spent.', (user + system) / 1e6),
     one('process_resident_memory_bytes', 'gauge', 'Memory in use.', rss),
-    one('process_start_time_seconds', 'gauge', 'Start time of the process, in seconds since 1970.', startS),
+    one(
+      'process_start_time_seconds',
+      'gauge',
+      'Start time of the process, in seconds since 1970.',
+      processStartSeconds,
+    ),
     one('nodejs_heap_size_used_bytes', 'gauge', "Memory in use on Node.js's heap.", heapUsed),
     one('nodejs_external_memory_bytes', 'gauge', 'Memory in use outside the heap, such as buffers.', external),
     ...(files === undefined

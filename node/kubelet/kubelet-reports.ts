@@ -57,9 +57,9 @@ export class KubeletReports {
   }
 
   async kubeletMetrics(): Promise<string> {
-    const { nodeName, clock, activity, usage, pods } = this.#options;
+    const { nodeName, activity, usage, pods } = this.#options;
     const summary = await usage.summary().catch(() => undefined);
-    const text = kubeletMetrics({ nodeName, clock, activity, pods: pods(), summary });
+    const text = kubeletMetrics({ nodeName, activity, pods: pods(), summary });
     return text + (this.#options.requests?.text() ?? '');
   }
 

@@ -32,7 +32,7 @@ export async function routesOf(
   app.get('/metrics', async ({ headers }, reply) => {
     const code = await access.codeFor(headers.authorization);
     if (code !== 200) return reply.code(code).send(code === 401 ? 'Unauthorized\n' : 'Forbidden\n');
-    return reply.type(metricsContentType).send((await monitor.text()) + processMetrics(systemClock));
+    return reply.type(metricsContentType).send((await monitor.text()) + processMetrics());
   });
   app.setNotFoundHandler((_request, reply) => reply.code(404).send('404 page not found\n'));
   app.setErrorHandler((error, _request, reply) => {

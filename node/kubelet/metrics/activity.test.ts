@@ -44,7 +44,7 @@ void t.test('a claim that several pods mount has one series', (t) => {
     pods: [podWith('a', 'x'), podWith('b', 'x'), podWith('c', 'y')],
   };
   const activity = new KubeletActivity(systemClock);
-  const text = kubeletMetrics({ nodeName: 'n', clock: systemClock, activity, pods: [], summary });
+  const text = kubeletMetrics({ nodeName: 'n', activity, pods: [], summary });
   t.strictSame(text.match(/(?<=^kubelet_volume_stats_used_bytes).*/gm), [
     '{namespace="x",persistentvolumeclaim="data"} 7',
     '{namespace="y",persistentvolumeclaim="data"} 7',

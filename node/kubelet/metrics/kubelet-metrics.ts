@@ -1,5 +1,4 @@
 import type { Pod } from '../../../api/types/core-v1.ts';
-import type { Clock } from '../../../base/clock.ts';
 import { histogram, histograms, metric } from '../../../base/metrics/metrics-text.ts';
 import { processMetrics } from '../../../base/metrics/process-metrics.ts';
 import { kubeletVersion } from '../node/node-object.ts';
@@ -8,7 +7,6 @@ import type { KubeletActivity } from './activity.ts';
 
 export interface KubeletMetricsInput {
   readonly nodeName: string;
-  readonly clock: Clock;
   readonly activity: KubeletActivity;
   readonly pods: readonly Pod[];
   /** undefined if the runtime does not answer */
@@ -72,7 +70,7 @@ function volumesText(volumes: readonly VolumeStats[]): string {
 }
 
 /** Returns the answer to GET /metrics: the kubelet's own metrics, named as in Kubernetes. */
-export function kubeletMetrics({ nodeName, clock, activity, pods, summary }: KubeletMetricsInput): string {
+export function kubeletMetrics({ nodeName, activity, pods, summary }: KubeletMetricsInput): string {
   const [major = '', minor = ''] = kubeletVersion.replace('v', '').split('.');
   const running = summary?.pods ?? [];
   const containers = running.reduce((sum, pod) => sum + pod.containers.length, 0);
@@ -101,7 +99,7 @@ export function kubeletMetrics({ nodeName, clock, activity, pods, summary }: Kub
     metric('kubernetes_build_info', 'gauge', 'Always 1, with the version as labels.', [
       [{ git_version: kubeletVersion, major, minor, platform: `${process.platform}/${process.arch}` }, 1],
     ]),
-    processMetrics(clock),
+    processMetrics(),
   ].join('');
 }
 

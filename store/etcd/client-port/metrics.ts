@@ -99,6 +99,6 @@ export function metricsOf(context: MemberContext): string {
     more(context, description),
     callMetrics(context.counts),
     peerMetrics(context),
-    processMetrics(context.clock),
+    processMetrics(),
   ].join('');
 }
