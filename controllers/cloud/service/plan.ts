@@ -1,3 +1,4 @@
+import { goBoolean } from '../../../base/text/go-flag-values.ts';
 import { isReady } from '../../../api/meta/conditions.ts';
 import { hasTaint } from '../../../api/pods/tolerations.ts';
 import type { Node, Service } from '../../../api/types/core-v1.ts';
@@ -30,7 +31,7 @@ export const nodesFor = ({ spec }: Service, nodes: readonly Node[]): Node[] =>
   nodes.filter(
     (node) =>
       !node.metadata?.deletionTimestamp &&
-      node.metadata?.labels?.[excludedLabel] === undefined &&
+      goBoolean(node.metadata?.labels?.[excludedLabel] ?? 'false') === false &&
       !hasTaint(node, leavingTaint) &&
       (spec?.externalTrafficPolicy === 'Local' || isReady(node)),
   );

@@ -56,7 +56,7 @@ export interface CountedResource extends WeightedResource {
   readonly isAssumed: boolean;
 }
 
-/** Returns the pod's request for each resource. Omits extended resources that the pod does not request. */
+/** Returns the pod's request for each resource. Omits unrequested extended resources and huge pages. */
 export const countedFor = (
   resources: readonly WeightedResource[],
   { requests, assumedRequests }: PodInfo,
@@ -64,7 +64,9 @@ export const countedFor = (
   resources.flatMap(({ name, weight }) => {
     const isAssumed = name === 'cpu' || name === 'memory';
     const wanted = (isAssumed ? assumedRequests : requests)[name] ?? 0;
-    return wanted === 0 && name.includes('/') ? [] : { name, weight, wanted, isAssumed };
+    return wanted === 0 && (name.includes('/') || name.startsWith('hugepages-'))
+      ? []
+      : { name, weight, wanted, isAssumed };
   });
 
 /** Returns the weighted average of the scores of those resources that the node has. */

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { fieldValue } from './field-ref.ts';
+import { fieldValue, resourceValue } from './field-ref.ts';
 
 void t.test('an absent label is empty, even if all JavaScript objects have a property of that name', async (t) => {
   const pod = { metadata: { labels: { app: 'web' } } };
@@ -17,4 +17,11 @@ void t.test('the downward API quotes annotations as Go does, and sorts them by k
 
 void t.test('spec.host is an old name of spec.nodeName', async (t) => {
   t.equal(fieldValue('spec.host', {}, { name: 'n', ips: [], allocatable: {} }, []), 'n');
+});
+
+void t.test('a missing limit is the node’s allocatable amount, except for huge pages', (t) => {
+  const node = { name: 'n', ips: [], allocatable: { memory: '1Ki', 'hugepages-2Mi': '1Gi' } };
+  const limitOf = (name: string) => resourceValue({ resource: `limits.${name}` }, {}, { name: 'c' }, node);
+  t.strictSame(['memory', 'hugepages-2Mi'].map(limitOf), ['1024', '0']);
+  t.end();
 });

@@ -62,7 +62,8 @@ export function resourceValue(
   if (!match) throw new Error(`unsupported container resource: ${selector.resource}`);
   const [, kind, name = ''] = match;
   const resources = container.resources ?? {};
-  const limits = [resources.limits, pod.spec?.resources?.limits, node.allocatable].map((list) => list?.[name] ?? '0');
+  const ofNode = name.startsWith('hugepages-') ? {} : node.allocatable;
+  const limits = [resources.limits, pod.spec?.resources?.limits, ofNode].map((list) => list?.[name] ?? '0');
   const amount =
     kind === 'limits'
       ? (limits.find((limit) => parseQuantity(limit).nano > 0n) ?? '0')
