@@ -167,7 +167,7 @@ export function connectionOf(
   const hasSecret = Boolean(user.token || user.tokenFile || username);
   const address = cluster.server ?? fail(`cluster "${context.cluster ?? ''}" has no server`);
   // kubectl accepts a missing scheme, and then sends no credentials without TLS
-  const hasCredentials = Object.keys(user).length > 0;
+  const hasCredentials = Object.values(user).some(Boolean);
   const scheme = hasCredentials || ca !== undefined || cluster['insecure-skip-tls-verify'] ? 'https' : 'http';
   const server = address.includes('://') ? address : `${scheme}://${address}`;
   const failCluster = (what: string): never => fail(`cluster "${context.cluster ?? ''}": ${what}`);

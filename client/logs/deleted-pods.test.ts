@@ -20,4 +20,6 @@ void t.test('deletedPodLogs reports a node that is down, but not one without suc
   const problems: string[] = [];
   await deletedPodLogs(client, {}, {}, new AbortController().signal, {}, (text) => problems.push(text));
   t.strictSame(problems, ['cannot read the logs of deleted pods from the node down']);
+  const forbidden = { resource: () => ({ list }), request: () => Promise.reject(new ApiError(403, 'Forbidden', 'no')) };
+  await t.rejects(deletedPodLogs(forbidden as never, {}, {}, new AbortController().signal), { code: 403 });
 });

@@ -5,8 +5,9 @@ import type { Pod } from '../../api/types/core-v1.ts';
 import type { ObjectMeta } from '../../api/types/meta-v1.ts';
 import { linkedAbort } from '../../base/abort.ts';
 import { timeoutSignal } from '../../base/time/timeout.ts';
+import { isForbidden, isNotFound } from '../api-errors.ts';
 import { nodes } from '../resources.ts';
-import { ApiError, type KubeClient } from '../types.ts';
+import type { KubeClient } from '../types.ts';
 import type { PodScope } from './pod-scope.ts';
 import { readLines } from './read-lines.ts';
 import type { ContainerChoice } from './sources-of-pod.ts';
@@ -39,7 +40,7 @@ export function wasInScope(metadata: ObjectMeta, scope: PodScope): boolean {
   return includes({ metadata } satisfies Pod);
 }
 
-/** Resolves with undefined if the node is down. */
+/** Resolves with undefined if the node does not answer. */
 async function deletedPodsOn(
   client: KubeClient,
   node: string,
@@ -50,8 +51,8 @@ async function deletedPodsOn(
   try {
     return (await client.request<{ items?: DeletedPod[] }>('GET', path, undefined, controller.signal)).items ?? [];
   } catch (error) {
-    const isDown = controller.signal.aborted || (error instanceof ApiError && error.code >= 500);
-    return isDown ? undefined : []; // other kubelets answer 404
+    if (isForbidden(error)) throw error;
+    return isNotFound(error) ? [] : undefined; // other kubelets answer 404
   } finally {
     unlink();
   }

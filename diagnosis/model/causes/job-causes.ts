@@ -24,6 +24,12 @@ export function isSuperseded(object: AnyObject, cluster: ClusterView): boolean {
   return failed?.status === 'True' && success > (object.metadata?.creationTimestamp ?? '');
 }
 
+const otherFailures = new Map<string, [reason: string, field: string]>([
+  ['PodFailurePolicy', ['a failed pod matches its podFailurePolicy', 'spec.podFailurePolicy']],
+  ['FailedIndexes', ['some of its indexes have failed', 'spec.backoffLimitPerIndex']],
+  ['MaxFailedIndexesExceeded', ['too many of its indexes have failed', 'spec.maxFailedIndexes']],
+]);
+
 export function jobCause(job: Job, cluster: ClusterView): Cause | undefined {
   const object = job as AnyObject;
   const { spec } = job;
@@ -40,12 +46,11 @@ export function jobCause(job: Job, cluster: ClusterView): Cause | undefined {
   if (failed?.status === 'True') {
     const keepsPods = spec?.template?.spec?.restartPolicy === 'Never';
     const advice = `${keepsPods ? '' : 'Set restartPolicy: Never to keep failed pods. '}${repeatAdvice}`;
-    const reason =
-      spec?.backoffLimit === 0 ? 'a pod failed and backoffLimit 0 allows no retry' : 'its pods kept failing';
-    return bad(`has failed, because ${reason}`, failed.message ?? '', advice, {
-      field: 'spec.backoffLimit',
-      follows: [],
-    });
+    const [reason, field] = otherFailures.get(failed.reason ?? '') ?? [
+      spec?.backoffLimit === 0 ? 'a pod failed and backoffLimit 0 allows no retry' : 'its pods kept failing',
+      'spec.backoffLimit',
+    ];
+    return bad(`has failed, because ${reason}`, failed.message ?? '', advice, { field, follows: [] });
   }
   if (spec?.suspend === true) return suspended;
   if (spec?.parallelism === 0)
