@@ -12,9 +12,9 @@ export class ProgressLine {
     return this.#stream.isTTY;
   }
 
-  /** Replaces the line. '' removes it. */
+  /** Replaces the line. '' removes it. The terminal must not wrap it, because only one row is cleared. */
   draw(line: string): void {
-    if (this.isShown) this.#stream.write(`\r\x1b[2K${line}`);
+    if (this.isShown) this.#stream.write(`\r\x1b[2K${line && `\x1b[?7l${line}\x1b[?7h`}`);
   }
 
   /** Prints a permanent line. */

@@ -78,6 +78,7 @@ export class ChaosCluster {
   /** the program file of each replica that runs the other version; shared with the cluster's layout */
   readonly #programs: Record<string, string | undefined> = {};
   #otherProgram: string | undefined;
+  #mounting: Promise<unknown> | undefined;
   #closed = false;
 
   private constructor(layout: Layout, network: PeerNetwork | undefined, progress: ChaosClusterOptions['progress']) {
@@ -138,8 +139,10 @@ export class ChaosCluster {
       this.#otherProgram = await otherVersion(mixWith, join(this.layout.dataDir, 'other-version'));
       for (const name of this.names.filter((_, i) => i % 2 === 0)) this.switchVersion(name);
     }
-    if (hasLoopDisks)
-      for (const { name, dir } of this.layout.replicas) this.#disks.set(name, await LoopDisk.create(dir));
+    for (const { name, dir } of hasLoopDisks ? this.layout.replicas : []) {
+      signal.throwIfAborted();
+      await (this.#mounting = LoopDisk.create(dir).then((disk) => this.#disks.set(name, disk)));
+    }
     const problems = await this.#cluster.run(plan, {
       signal,
       progress: (name, what, ms) => progress(`${plainName(name)} ${what} in ${ms | 0} ms`),
@@ -343,6 +346,7 @@ export class ChaosCluster {
     for (const name of componentsOf(this.layout)) this.expectEnd(name);
     await this.#cluster.stop(undefined, graceMs);
     await this.network?.close();
+    await this.#mounting?.catch(() => {}); // an interrupted start may still mount a disk
     await Promise.all([...this.#disks.values()].map((disk) => disk.close()));
   }
 

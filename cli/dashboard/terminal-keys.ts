@@ -32,7 +32,7 @@ export function listenToKeys(press: (key: string) => void): boolean {
     else if (key.includes(controlZ)) {
       stdin.setRawMode(false);
       stdin.pause();
-      process.kill(process.pid, 'SIGTSTP');
+      process.kill(0, 'SIGTSTP'); // the whole job, which may include npx
     } else press(key);
   });
   // listen again after `fg`. After `bg`, `listen` does nothing, because the shell has the terminal

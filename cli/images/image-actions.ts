@@ -97,12 +97,14 @@ function showProgress(name: string): () => void {
   const progress = new ProgressLine(process.stderr);
   if (!progress.isShown) return () => {};
   const full = fullNameOf(parseReference(name));
+  let isOver = false;
   const draw = async (): Promise<void> => {
     const pull = (await pullsUnderWay(imagesFolder())).find((each) => each.name === full);
-    if (pull !== undefined) progress.draw(pullLine(pull));
+    if (pull !== undefined && !isOver) progress.draw(pullLine(pull));
   };
   const stop = systemClock.every(500, () => void draw());
   return () => {
+    isOver = true;
     stop();
     progress.draw('');
   };

@@ -34,7 +34,10 @@ function relay(socket: UdpSocket, dial: () => Promise<Socket>): { close(): void 
     const end = (): void => flows.end(client, flow);
     const connect = async (): Promise<void> => {
       stream = await dial();
-      stream.on('error', () => {}).once('close', end);
+      stream
+        .on('error', () => {})
+        .once('end', end)
+        .once('close', end);
       if (isOver) stream.destroy();
       onDatagram(stream, (answer) => {
         flows.use(client);
