@@ -66,12 +66,11 @@ export function replicasOf(
   const members = status.replicas.filter(({ isRemoved }) => !isRemoved);
   return {
     replicas: members.map((replica) => {
-      const other = status.machines?.find(
-        ({ state, replicas }) => state !== 'this machine' && replicas.includes(replica.name),
-      );
+      const machine = status.machines?.find(({ replicas }) => replicas.includes(replica.name));
       return {
         ...viewOf(replica, newest, isCutOff(replica.name)),
-        ...(other && { machine: other.name }),
+        ...(machine && machine.state !== 'this machine' && { machine: machine.name }),
+        ...((replica.isLearner ?? machine?.role === 'learner') && { isLearner: true }),
         ...(status.externalStore && { hasNoMember: true }),
       };
     }),

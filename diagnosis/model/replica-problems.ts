@@ -69,7 +69,8 @@ export const replicaProblems = (replicas: readonly ReplicaView[]): Problem[] =>
     if (cause === undefined) return [];
     const [alarm] = alarmsIn(replica.notes);
     if (alarm !== undefined) return [problemOf(replicaKind, replica.name, alarmCause(alarm))];
-    const why = `${cause.why} ${outlook(replicas)}`.trim();
+    const why =
+      `${cause.why} ${replica.isLearner ? 'It has no vote, so writes do not need it.' : outlook(replicas)}`.trim();
     return [problemOf(replicaKind, replica.name, { ...cause, why })];
   });
 

@@ -13,6 +13,8 @@ export interface ReplicaView {
   readonly isCutOff: boolean;
   /** set if the cluster runs on an external etcd, where one replica is enough */
   readonly hasNoMember?: true;
+  /** set if it has no vote, and so does not count for the majority */
+  readonly isLearner?: true;
   /** set if it is on another machine */
   readonly machine?: string | undefined;
   /** why the replica is not running, or the problems that it reports */
@@ -56,6 +58,7 @@ export interface ReplicasView {
 export function failuresLeft(replicas: readonly ReplicaView[]): number {
   if (replicas.some(({ hasNoMember }) => hasNoMember))
     return replicas.filter(({ health }) => health === 'healthy').length - 1;
-  const majority = Math.floor(replicas.length / 2) + 1;
-  return replicas.filter(({ term, isCutOff }) => term !== null && !isCutOff).length - majority;
+  const voters = replicas.filter(({ isLearner }) => !isLearner);
+  const majority = Math.floor(voters.length / 2) + 1;
+  return voters.filter(({ term, isCutOff }) => term !== null && !isCutOff).length - majority;
 }
