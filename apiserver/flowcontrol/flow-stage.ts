@@ -22,13 +22,17 @@ function label(ctx: RequestContext, { schema, level }: Classified): void {
   ctx.reply.header('x-kubernetes-pf-prioritylevel-uid', level.uid);
 }
 
+/** True for a watch that does not begin with the existing objects. */
+const isResumedWatch = ({ info, query }: RequestContext): boolean =>
+  info.verb === 'watch' && Number(query.get('resourceVersion')) > 0 && query.get('sendInitialEvents') !== 'true';
+
 async function seatsOf(
   controller: FlowController,
   ctx: RequestContext,
   found: Classified,
   waitMs: number,
 ): Promise<(() => void) | Rejection> {
-  const seats = controller.seatsFor(found, ctx.info);
+  const seats = isResumedWatch(ctx) ? 1 : controller.seatsFor(found, ctx.info);
   const at = found.level.tryStart(seats);
   if (at !== undefined) return at;
   const schema = found.schema.metadata?.name ?? '';
