@@ -30,3 +30,12 @@ void t.test('cached sizes are dropped after a minute, even if their pod is never
   await bytesOf('another');
   t.ok((await bytesOf('deleted', Infinity)) > first, 'the cached sizes are gone, even for maxAgeMs Infinity');
 });
+
+void t.test('an in-memory volume that is only a folder does not count the whole disk', async (t) => {
+  const folder = t.testdir({ volumes: { shm: {} } });
+  const files = { logDir: () => folder, podDir: () => folder } as unknown as PodFiles;
+  const pod = { spec: { containers: [], volumes: [{ name: 'shm', emptyDir: { medium: 'Memory' } }] } };
+  const disks = new DiskStats({ files, clock: systemClock });
+  const { volume } = await disks.complete({ containers: [] } as unknown as PodStats, pod, undefined);
+  t.ok(volume![0]!.usedBytes! < 100_000);
+});

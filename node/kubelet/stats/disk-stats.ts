@@ -7,6 +7,7 @@ import type { PodFiles } from '../pod-files.ts';
 import { fileSystemOf, folderUsage, type FolderUsage } from './folder-usage.ts';
 import type { ContainerStats, FsStats, PodStats, VolumeStats } from './summary-types.ts';
 import { isExternal, volumePathOf } from '../volume-paths.ts';
+import { isMounted } from '../volumes/memory-volume.ts';
 import { claimNameOf } from '../../../api/pods/pod-references.ts';
 
 export interface DiskStatsOptions {
@@ -24,7 +25,6 @@ interface PodDisk {
 const keptMs = 60_000;
 
 const isCounted = (volume: Volume): boolean => volume.emptyDir !== undefined || isMadeOfObjects(volume);
-const isOwnFileSystem = (volume: Volume): boolean => volume.emptyDir?.medium === 'Memory' || isExternal(volume);
 
 /** True for an emptyDir whose medium is not Memory. Only such volumes count toward the pod's disk usage. */
 export const isLocalStorage = ({ emptyDir }: Volume): boolean => emptyDir !== undefined && emptyDir.medium !== 'Memory';
@@ -46,7 +46,9 @@ export class DiskStats {
       name: volume.name,
       ...(claim && { pvcRef: { name: claim, namespace: pod.metadata?.namespace ?? '' } }),
     };
-    if (isOwnFileSystem(volume)) return { ...fileSystem, ...named };
+    // a simulated pod's in-memory volume is an ordinary folder
+    const isOwnFileSystem = isExternal(volume) || (volume.emptyDir?.medium === 'Memory' && (await isMounted(path)));
+    if (isOwnFileSystem) return { ...fileSystem, ...named };
     const { bytes, files } = await folderUsage(path);
     return { ...fileSystem, usedBytes: bytes, inodesUsed: files, ...named };
   }
@@ -62,7 +64,7 @@ export class DiskStats {
     const volumes: VolumeStats[] = [];
     for (const volume of spec?.volumes ?? []) {
       const path = volumePathOf(files.podDir(metadata?.uid ?? ''), volume);
-      if (path === undefined || !(isCounted(volume) || isOwnFileSystem(volume))) continue;
+      if (path === undefined || !(isCounted(volume) || isExternal(volume))) continue;
       const found = await this.#volume(pod, volume, path, time);
       if (found) volumes.push(found);
     }

@@ -78,7 +78,9 @@ export class UsageReader {
       cri.call('ListContainers', { filter: { state: { state: containerState.running } } }),
       this.#podStats(),
     ]);
-    const containerStats = pods === undefined ? (await cri.call('ListContainerStats', { filter: {} })).stats : [];
+    // a runtime that measures pods leaves out the simulated ones
+    const isComplete = pods !== undefined && pods.length >= sandboxes.items.length;
+    const containerStats = isComplete ? [] : (await cri.call('ListContainerStats', { filter: {} })).stats;
     return { sandboxes: sandboxes.items, containers: containers.containers, pods: pods ?? [], containerStats };
   }
 
