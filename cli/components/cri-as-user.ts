@@ -76,6 +76,8 @@ export async function runCriAsUser({ folder, endpoint }: CriPlaces, flags: reado
   await makeFolder(folder, 0o700);
   await makeFolder(dirname(endpoint.slice('unix://'.length)));
   const init = await namespacesIn(folder);
+  const other = init.runningOf('cri');
+  if (other !== undefined) throw new UserError(`${folder} is in use by process ${other}: two runtimes cannot share it`);
   const pulls = await servePulls({ runDir: folder });
   const streamingPath = socketIn(folder, 'streaming');
   const streaming = await relay(streamingPath);
