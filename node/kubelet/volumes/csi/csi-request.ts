@@ -15,7 +15,9 @@ export interface WantedVolume {
   readonly claim?: PersistentVolumeClaim;
   readonly isBlock: boolean;
   readonly readonly: boolean;
+  /** the first access mode, which the driver gets */
   readonly mode: string;
+  readonly otherModes?: readonly string[];
   readonly mountFlags: readonly string[];
 }
 
@@ -45,9 +47,10 @@ export function capabilityOf(
  * True if the volume's files get the pod's fsGroup. The default fsGroupPolicy requires the access mode ReadWriteOnce or
  * ReadWriteOncePod, and an `fsType`.
  */
-export function takesGroup(driver: CSIDriver | undefined, { source, mode }: WantedVolume): boolean {
+export function takesGroup(driver: CSIDriver | undefined, { source, mode, otherModes = [] }: WantedVolume): boolean {
   const policy = driver?.spec.fsGroupPolicy ?? 'ReadWriteOnceWithFSType';
-  return policy === 'File' || (policy !== 'None' && mode.startsWith('ReadWriteOnce') && Boolean(source.fsType));
+  const hasOneWriter = [mode, ...otherModes].some((each) => each.startsWith('ReadWriteOnce'));
+  return policy === 'File' || (policy !== 'None' && hasOneWriter && Boolean(source.fsType));
 }
 
 const podInfo = ({ metadata, spec }: Pod, isInline: boolean): Record<string, string> => ({

@@ -79,10 +79,10 @@ const isAttached = ({ wanted, driver }: Mounting): boolean =>
 
 function wantedOf({ volume: { metadata, spec }, claim, readonly }: ClaimedVolume): WantedVolume {
   if (!spec?.csi) throw new MissingSourceError(`persistent volume "${metadata?.name}" has no CSI source`);
-  const [mode = 'ReadWriteOnce'] = spec.accessModes ?? [];
+  const [mode = 'ReadWriteOnce', ...otherModes] = spec.accessModes ?? [];
   const isBlock = spec.volumeMode === 'Block';
   const { mountOptions: mountFlags = [] } = spec;
-  return { name: metadata?.name ?? '', source: spec.csi, claim, isBlock, readonly, mode, mountFlags };
+  return { name: metadata?.name ?? '', source: spec.csi, claim, isBlock, readonly, mode, otherModes, mountFlags };
 }
 
 function inlineOf(pod: Pod, { name, csi }: Volume): WantedVolume {
