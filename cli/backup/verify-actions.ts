@@ -78,12 +78,15 @@ function differences(loaded: readonly Loaded[]): Fault[] {
       const what = `it belongs to cluster ${clusterId}, but ${first.place.name} belongs to cluster ${first.clusterId}`;
       return [{ file: place.directory, what }];
     }
-    if (state.mvcc.compactRevision !== first.state.mvcc.compactRevision) return []; // the hashes are not comparable
-    const revision = Math.min(commitRevision, first.commitRevision);
+    // hashes are comparable only after the same compaction. If no earlier member has it, this finds the member itself
+    const peer = loaded.find(
+      (each) => each.clusterId === clusterId && each.state.mvcc.compactRevision === state.mvcc.compactRevision,
+    )!;
+    const revision = Math.min(commitRevision, peer.commitRevision);
     if (revision < Math.max(2, state.mvcc.compactRevision)) return [];
-    if (state.mvcc.hash(revision).hash === first.state.mvcc.hash(revision).hash) return [];
+    if (state.mvcc.hash(revision).hash === peer.state.mvcc.hash(revision).hash) return [];
     return [
-      { file: place.directory, what: `its data at revision ${revision} differs from that of ${first.place.name}` },
+      { file: place.directory, what: `its data at revision ${revision} differs from that of ${peer.place.name}` },
     ];
   });
 }
