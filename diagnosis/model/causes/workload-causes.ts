@@ -11,9 +11,9 @@ import { containersIn, requiredBy, servicesIn, settingsOf } from './spec-referen
 import { podSubPathCause } from './sub-path-causes.ts';
 
 /**
- * A pod counts as failing once its controller has replaced it this many times, which is more than any rollout needs.
+ * Pods count as failing once their controller has replaced them this many times. Rollouts do not count.
  */
-const replacementsMax = 10;
+const replacementsMax = 5;
 
 /** Maps the API server's rejection messages to a cause, advice and a field path, which is relative to the pod. */
 const refusalRules: readonly Rule[] = [
@@ -82,6 +82,7 @@ const refusalRules: readonly Rule[] = [
     'spec.containers',
   ],
   [/being terminated/, 'the namespace is being deleted', 'Wait until it is gone, and create it again.'],
+  [/pvc (\S+) is being deleted/, 'the claim $1 is being deleted', 'Wait until it is gone, or check its finalizers.'],
   [/already exists/, 'an object with the same name exists', 'Delete or rename the object that the message names.'],
   [/ is invalid/, 'they are invalid', 'Correct the field that the message names.', 'spec'],
   [/^/, 'the API server refuses them', 'Fix what the message describes.', 'spec'],
@@ -207,21 +208,30 @@ function ownCause(object: AnyObject, cluster: ClusterView): Cause | undefined {
   return object.kind === 'DaemonSet' ? daemonSetCause(object as DaemonSet, cluster) : undefined;
 }
 
+/** If a StatefulSet or DaemonSet has replaced failed pods often, returns the message of the last such event. */
+function repeatedReplacement(object: AnyObject, cluster: ClusterView): string | undefined {
+  const isDaemonSet = object.kind === 'DaemonSet';
+  if (!isDaemonSet && object.kind !== 'StatefulSet') return undefined;
+  const events = cluster
+    .events(object)
+    .filter(({ reason }) => reason === (isDaemonSet ? 'FailedDaemonPod' : 'SuccessfulDelete'));
+  // a DaemonSet's pods have new names, and so new events. A StatefulSet's event also counts each rollout
+  const times = isDaemonSet
+    ? events.reduce((sum, { count }) => sum + count, 0)
+    : (events.at(-1)?.count ?? 0) - (object.metadata?.generation ?? 0);
+  return times >= replacementsMax ? events.at(-1)?.message : undefined;
+}
+
 /** Finds what is wrong with a Deployment, ReplicaSet, ReplicationController, StatefulSet or DaemonSet. */
 export function workloadCause(object: AnyObject, cluster: ClusterView): Cause | undefined {
   const isHealthy = briefOf(object).level === 'good';
   const refusal = isHealthy ? undefined : refusalCause(object, cluster);
   if (refusal !== undefined) return refusal;
-  const replaced = lastEvent(cluster.events(object), 'SuccessfulDelete', 'FailedDaemonPod');
-  if (
-    !isHealthy &&
-    replaced !== undefined &&
-    replaced.count >= replacementsMax &&
-    /StatefulSet|DaemonSet/.test(object.kind ?? '')
-  ) {
+  const replaced = isHealthy ? undefined : repeatedReplacement(object, cluster);
+  if (replaced !== undefined) {
     return bad(
       'replaces its pods again and again, because they fail',
-      replaced.message,
+      replaced,
       guess('Their node refuses or evicts them. `kubectl events --types Warning` says why.'),
     );
   }
