@@ -1,5 +1,6 @@
 import { getOwn } from '../../../api/meta/clone.ts';
-import { matcherOfSelector } from '../../../api/meta/labels.ts';
+import { matcherOfSelector, matcherOfSet } from '../../../api/meta/labels.ts';
+import { mainAndSidecars } from '../../../api/pods/containers.ts';
 import { hasPodLevelResources } from '../../../api/pods/pod-quantities.ts';
 import type { Deployment } from '../../../api/types/apps-v1.ts';
 import type { HorizontalPodAutoscaler } from '../../../api/types/autoscaling-v2.ts';
@@ -62,12 +63,16 @@ function requestCause(
 ): Cause | undefined {
   const { spec } = autoscaler;
   // a LimitRange may give the pods resource requests that their template lacks, so check an existing pod if any
-  const [running] = cluster.pods(namespaceOf(autoscaler), matcherOfSelector(target?.spec?.selector));
+  const selector = target?.spec?.selector;
+  const isMap = spec?.scaleTargetRef.kind === 'ReplicationController';
+  const matcher = isMap ? matcherOfSet({ ...selector } as Record<string, string>) : matcherOfSelector(selector);
+  const [running] = cluster.pods(namespaceOf(autoscaler), matcher);
   const pod = running?.spec ?? target?.spec?.template?.spec;
-  return firstCause(spec?.metrics, ({ resource }) => {
-    if (resource?.target.type !== 'Utilization' || hasPodLevelResources(pod)) return undefined;
-    const lacking = pod?.containers.find(
-      ({ resources }) =>
+  return firstCause(spec?.metrics, ({ containerResource: ofOne, resource = ofOne }) => {
+    if (resource?.target.type !== 'Utilization' || (!ofOne && hasPodLevelResources(pod))) return undefined;
+    const lacking = mainAndSidecars({ spec: pod }).find(
+      ({ name, resources }) =>
+        name === (ofOne?.container ?? name) &&
         (getOwn(resources?.requests, resource.name) ?? getOwn(resources?.limits, resource.name)) === undefined,
     );
     return (
