@@ -31,7 +31,7 @@ void t.test('isSelector distinguishes label selectors from search words', (t) =>
 void t.test('arrangeRows sorts durations and sizes by their value', async (t) => {
   for (const sorted of [
     ['45s', '119s', '2m5s', '59m', '3h', '2d1h', '400d', '2y', '2y5d'],
-    ['900Ki', '500Mi', '1G', '1Gi', '1536Mi', '1Ti'],
+    ['900Ki', '500Mi', '1G', '1Gi', '1.25Gi', '1536Mi', '2000000000', '1Ti'],
   ]) {
     const arranged = arrangeRows(
       sorted.toReversed().map((cell) => row('a', 'x', cell)),

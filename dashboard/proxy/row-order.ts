@@ -19,7 +19,7 @@ export const cellDurationMs = (text: string): number | undefined =>
 
 /** Sizes such as `500Mi` and durations such as `2m5s` sort by their value. */
 function cellKey(text: string): number | string {
-  if (/^\d+(k|Ki|[MGTP]i?)$/.test(text)) return Number(parseQuantity(text).nano);
+  if (/^\d+((\.\d+)?(k|Ki|[MGTP]i?))?$/.test(text)) return Number(parseQuantity(text).nano);
   return cellDurationMs(text) ?? orderKey(text);
 }
 

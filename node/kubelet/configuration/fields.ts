@@ -201,7 +201,7 @@ export const unsupported: ReadonlyMap<string, unknown> = new Map<string, unknown
     localStorageCapacityIsolation: true,
     memoryManagerPolicy: 'None',
     memoryReservationPolicy: 'None',
-    memorySwap: {},
+    memorySwap: { swapBehavior: 'NoSwap' },
     nodeStatusMaxImages: 50,
     podLogsDir: '',
     preloadedImagesVerificationAllowlist: [],
@@ -226,6 +226,6 @@ export const unsupported: ReadonlyMap<string, unknown> = new Map<string, unknown
     topologyManagerPolicyOptions: {},
     topologyManagerScope: 'container',
     tracing: {},
-    userNamespaces: {},
+    userNamespaces: { idsPerPod: 65_536 },
   }),
 );
