@@ -12,9 +12,9 @@ export interface DiskUsage {
 async function measured(folders: readonly string[], ...options: string[]): Promise<ReadonlyMap<string, number>> {
   // without folders, du would measure the current directory
   if (folders.length === 0) return new Map();
-  // du fails if a file disappears meanwhile, but still prints the sums
-  const { stdout } = await run('du', ['-sx', ...options, ...folders]).catch(
-    (error: unknown) => error as { stdout: string },
+  // du fails if a file disappears meanwhile, but still prints the sums. `run` throws at once if memory is short
+  const { stdout = '' } = await Promise.try(() => run('du', ['-sx', ...options, ...folders])).catch(
+    (error: unknown) => error as { stdout?: string },
   );
   const lines = stdout.split('\n').map((line) => line.split('\t'));
   return new Map(lines.map(([number = '', folder = '']) => [folder, Number.parseInt(number, 10) || 0]));
