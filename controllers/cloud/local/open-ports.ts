@@ -24,14 +24,19 @@ export function nextPorts(
 ): OpenPort[] | undefined {
   const ports = (service.spec?.ports ?? []).filter(({ protocol }) => protocol !== 'SCTP');
   const taken = new Set([...ports.map(({ port }) => port), ...before.map(({ listen }) => listen.port)]);
+  const chosen = new Set<string>();
   const next = ports.map((of): OpenPort | undefined => {
     const last = before.find((open) => open.of.port === of.port && open.of.protocol === of.protocol);
     if (last !== undefined && refused[portId(last.listen)] === undefined) return last;
     const port =
       last === undefined
         ? of.port
-        : highPorts(of.port).find((high) => high > last.listen.port && high < 65_536 && !taken.has(high));
+        : highPorts(of.port).find(
+            (high) =>
+              high > last.listen.port && high < 65_536 && !taken.has(high) && !chosen.has(`${high} ${of.protocol}`),
+          );
     if (port === undefined) return undefined;
+    chosen.add(`${port} ${of.protocol}`);
     const listen = { port, address, ...(of.protocol === 'UDP' && { protocol: 'UDP' as const }) };
     return { of, listen: { ...listen, to: balancerTarget(service, of) } };
   });
