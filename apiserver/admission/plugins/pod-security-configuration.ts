@@ -24,8 +24,8 @@ export function readPodSecurityConfiguration(given: unknown): PodSecurityConfigu
   if (unknown !== undefined) throw new Error(`unknown field "${unknown}"`);
   const labels: Record<string, string> = {};
   for (const mode of modes) {
-    labels[levelLabel(mode)] = defaults[mode] ?? 'privileged';
-    labels[versionLabel(mode)] = defaults[`${mode}-version`] ?? 'latest';
+    labels[levelLabel(mode)] = defaults[mode] || 'privileged';
+    labels[versionLabel(mode)] = defaults[`${mode}-version`] || 'latest';
   }
   const { policy, errors } = policyOf(labels, privilegedPolicy);
   const [error] = errors;
