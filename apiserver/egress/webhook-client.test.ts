@@ -98,3 +98,22 @@ void t.test('a server’s certificate must match the server name, unless TLS ver
   await t.resolves(client.ask({ ...foreign, serverName: 'hook.example' }, {}, timeoutMs));
   await t.resolves(client.ask({ url, insecure: true }, {}, timeoutMs));
 });
+
+void t.test('calls share a TLS connection, but not with a target that expects another name', async (t) => {
+  const ca = await TestCa.make();
+  const sockets = new Set<Socket>();
+  const answer: RequestListener = ({ socket }, response) => (sockets.add(socket), response.end('{}'));
+  const url = await serve(t, answer, await ca.issue('CN=hook', { names: ['hook.ns.svc', '127.0.0.1'] }));
+  const endpoint = { host: '127.0.0.1', port: Number(new URL(url).port) };
+  const client = new WebhookClient(new Egress());
+  for (const target of [{ url }, { url: 'https://hook.ns.svc:443/x', endpoint }]) {
+    sockets.clear();
+    for (let i = 0; i < 5; i++) await client.send({ ...target, ca: ca.cert }, '{}', timeoutMs);
+    t.equal(sockets.size, 1, target.url);
+  }
+  for (const other of [
+    { url, serverName: '192.0.2.1' },
+    { url: 'https://other.ns.svc:443/x', endpoint },
+  ])
+    await t.rejects(client.send({ ...other, ca: ca.cert }, '{}', timeoutMs), /valid for .*hook.ns.svc.*, not /);
+});

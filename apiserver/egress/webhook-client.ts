@@ -4,15 +4,15 @@ import { withMarkedIntegers } from '../../api/meta/large-integer.ts';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest, type RequestOptions } from 'node:https';
 import { isIP } from 'node:net';
-import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { linkedAbort } from '../../base/abort.ts';
 import { addressOf } from '../../base/net/host-port.ts';
+import { expectServerName } from '../../base/net/server-name.ts';
 import { startTimeout } from '../../base/time/timeout.ts';
 import { allowPartialTrustChain } from '../../base/crypto/trusted-certificates.ts';
 import type { Egress } from './egress.ts';
 import type { HostPort } from './service-endpoints.ts';
-import { connectionErrorText, notTrusted, refusalText, WebhookCallFailure } from './webhook-failure.ts';
+import { connectionErrorText, refusalText, WebhookCallFailure } from './webhook-failure.ts';
 
 /** The server of a webhook, from a kubeconfig or from a `clientConfig` in the API. Certificates are PEM. */
 export interface WebhookTarget {
@@ -42,24 +42,17 @@ const answerBytesMax = 16 * 1024 * 1024;
 /** client-go's limit on retries after a Retry-After. */
 const retriesMax = 10;
 
-const identityCheck =
-  (serverName: string) =>
-  (_host: string, certificate: PeerCertificate): Error | undefined => {
-    if (checkServerIdentity(serverName, certificate) === undefined) return undefined;
-    const names = (certificate.subjectaltname ?? '').split(', ').map((name) => name.replace(/^[^:]*:/, ''));
-    return new Error(notTrusted(`certificate is valid for ${names.join(', ')}, not ${serverName}`));
-  };
-
 const tlsOptions = (target: WebhookTarget, host: string): RequestOptions => {
   const { ca, cert, key, insecure = false, serverName = host } = target;
+  const isDialedIp = isIP(serverName) !== 0 && serverName === host && target.endpoint === undefined;
   return {
     ca,
     cert,
     key,
     allowPartialTrustChain,
     rejectUnauthorized: !insecure,
-    checkServerIdentity: identityCheck(serverName),
-    ...(isIP(serverName) === 0 && { servername: serverName }), // SNI does not allow IP addresses
+    // Node.js checks the dialed address by itself. It never reuses the connection of a request with its own check
+    ...(isDialedIp ? {} : expectServerName(serverName)),
   };
 };
 

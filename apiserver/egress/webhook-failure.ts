@@ -1,4 +1,5 @@
 /** A failed webhook call. The messages are those of Go's HTTP client and client-go. */
+import type { PeerCertificate } from 'node:tls';
 import { genericStatus } from './generic-status.ts';
 import { hostPort } from '../../base/net/host-port.ts';
 
@@ -25,7 +26,7 @@ const untrusted: ReadonlySet<string> = new Set([
   'CERT_SIGNATURE_FAILURE',
 ]);
 
-export const notTrusted = (why: string): string => `tls: failed to verify certificate: x509: ${why}`;
+const notTrusted = (why: string): string => `tls: failed to verify certificate: x509: ${why}`;
 
 /** Describes the error of a connection to `host`. */
 export function connectionErrorText(error: NodeJS.ErrnoException, host: string, port: number): string {
@@ -43,6 +44,11 @@ export function connectionErrorText(error: NodeJS.ErrnoException, host: string, 
       return `dial tcp ${address}: connect: network is unreachable`;
     case 'CERT_HAS_EXPIRED':
       return notTrusted('certificate has expired or is not yet valid');
+    case 'ERR_TLS_CERT_ALTNAME_INVALID': {
+      const { cert, host: wanted } = error as { cert?: PeerCertificate; host?: string };
+      const names = (cert?.subjectaltname ?? '').split(', ').map((name) => name.replace(/^[^:]*:/, ''));
+      return notTrusted(`certificate is valid for ${names.join(', ')}, not ${wanted}`);
+    }
     case 'ECONNRESET':
       return 'EOF';
     default:
