@@ -3,14 +3,14 @@ import { once } from 'node:events';
 import { createConnection, createServer, isIPv6, type Server, type Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { FlowTable } from '../../../base/net/flow-table.ts';
-import { joinSockets } from '../../../base/net/join-sockets.ts';
+import { joinSockets, relayOptions } from '../../../base/net/join-sockets.ts';
 import { protocolNumber, type PortMapping } from '../../cri/types.ts';
 import { NetworkDialer } from './network-dialer.ts';
 
 type Dial = (port: number, host: string) => Promise<Socket>;
 
 async function dialDirectly(port: number, host: string): Promise<Socket> {
-  const socket = createConnection({ port, host, allowHalfOpen: true });
+  const socket = createConnection({ port, host, ...relayOptions });
   await once(socket, 'connect');
   return socket;
 }
@@ -53,7 +53,7 @@ const datagramType = (ip: string): 'udp4' | 'udp6' => (isIPv6(ip) ? 'udp6' : 'ud
 
 async function openTcp({ hostPort, containerPort }: PortMapping, { host, podIp }: Route, dial: Dial): Promise<Closing> {
   const sockets = new Set<Socket>();
-  const server: Server = createServer({ allowHalfOpen: true, pauseOnConnect: true }, (client) => {
+  const server: Server = createServer({ ...relayOptions, pauseOnConnect: true }, (client) => {
     sockets.add(client);
     client.once('close', () => sockets.delete(client)).on('error', () => client.destroy());
     dial(containerPort, podIp).then(

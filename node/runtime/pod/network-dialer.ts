@@ -15,7 +15,7 @@ import { newId } from '../../cri/record-ids.ts';
 const relay = `
 const net = require('node:net');
 const dial = (port, host) => new Promise((resolve, reject) => {
-  const socket = net.connect({ port, host, allowHalfOpen: true }, () => resolve(socket));
+  const socket = net.connect({ port, host, allowHalfOpen: true, noDelay: true }, () => resolve(socket));
   socket.once('error', reject);
 });
 net.createServer({ allowHalfOpen: true }, (client) => {
