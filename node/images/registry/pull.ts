@@ -130,13 +130,14 @@ export async function tryEndpoints<T>(
   const unavailable = new Set<string>();
   let refusal: ImageError | undefined;
   for (const endpoint of endpoints) {
-    if (unavailable.has(endpoint.base.href)) continue;
+    const id = `${endpoint.base.href} ${endpoint.isMirror}`; // a mirror can have the registry's own URL
+    if (unavailable.has(id)) continue;
     try {
       return await work(endpoint);
     } catch (error) {
       if (!(error instanceof ImageError) || error.code === 'no-space') throw error;
       const { code, message } = error;
-      if (code === 'unavailable') unavailable.add(endpoint.base.href);
+      if (code === 'unavailable') unavailable.add(id);
       if (endpoint.isMirror) continue;
       if (code === 'unauthorized' && endpoint.loginNote !== undefined) {
         refusal = new ImageError(code, `${message} (${endpoint.loginNote})`, { cause: error });
