@@ -259,7 +259,7 @@ export function readYamlFile(text: string): unknown {
 /** Matches characters that go-yaml refuses, or reads as line breaks, but that JSON does not escape. */
 const unprintable = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g;
 /** Matches strings that go-yaml misreads unless quoted: `<<`, `=`, blank text, and text that starts with a tab. */
-const misread = /^(<<|=)$|^\n*\t|^[ \n]+$/;
+const misread = /^(<<|=)$|^\n*\t|^[ \t\n]+$/;
 
 const escaped = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
 

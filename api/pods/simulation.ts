@@ -24,6 +24,6 @@ export const simulationOf = (annotations: Readonly<Record<string, string>>, cont
 /** Parses an argument of `sleep` (seconds, `2d`, `infinity`) or a Go duration. Undefined for other strings. */
 export function parseDurationMs(text: string): number | undefined {
   if (/^inf(inity)?$/i.test(text)) return Infinity;
-  const [, amount, days] = /^(\d+(?:\.\d+)?)(d?)$/.exec(text) ?? [];
+  const [, amount, days] = /^(\d+(?:\.\d*)?|\.\d+)(d?)$/.exec(text) ?? [];
   return amount === undefined ? goDurationMs(text) : Number(amount) * (days ? 86_400_000 : 1000);
 }

@@ -10,6 +10,7 @@ const cases: [name: string, argv: string[], exit: { code: number; afterMs: numbe
   ['the command `true`', ['/bin/true'], { code: 0, afterMs: 0 }],
   ['the command `false`', ['false'], { code: 1, afterMs: 0 }],
   ['sleep', ['sleep', '2'], { code: 0, afterMs: 2000 }],
+  ['sleep for a fraction', ['sleep', '.5'], { code: 0, afterMs: 500 }],
   ['sleep for ever', ['sleep', 'infinity'], undefined],
   ['sleep for an unknown time', ['sh', '-c', 'sleep ${DURATION:-3600}'], undefined],
   ['a script', ['sh', '-c', 'echo "a  b"; sleep 1.5; exit 3'], { code: 3, afterMs: 1500 }, ['a  b']],
