@@ -22,8 +22,8 @@ export class DialRefused extends Error {
 const reusable: AgentOptions = {
   keepAlive: true,
   /** the limit of concurrent connections to one server; further requests wait while their timeout keeps running */
-  maxSockets: 64,
-  maxFreeSockets: 8,
+  maxSockets: 1024,
+  maxFreeSockets: 64,
 };
 
 const directAgent = (protocol: string): HttpAgent =>

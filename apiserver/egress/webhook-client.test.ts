@@ -4,6 +4,7 @@ import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
 import t, { type Test } from 'tap';
 import { TestCa } from '../../testing/certificates.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { Egress } from './egress.ts';
 import { WebhookClient } from './webhook-client.ts';
 
@@ -116,4 +117,20 @@ void t.test('calls share a TLS connection, but not with a target that expects an
     { url: 'https://other.ns.svc:443/x', endpoint },
   ])
     await t.rejects(client.send({ ...other, ca: ca.cert }, '{}', timeoutMs), /valid for .*hook.ns.svc.*, not /);
+});
+
+void t.test('a stuck webhook does not block another one on its server', async (t) => {
+  let stuck = 0;
+  const url = await serve(
+    t,
+    (request, response) => void (request.url?.includes('stuck') ? stuck++ : response.end('{}')),
+  );
+  const client = new WebhookClient(new Egress());
+  const calls = Promise.allSettled(
+    Array.from({ length: 100 }, () => client.send({ url: `${url}/stuck` }, '', 600_000)),
+  );
+  await eventually('all calls have arrived', () => stuck === 100);
+  t.equal(await client.send({ url }, '', timeoutMs), '{}');
+  client.close();
+  await calls;
 });

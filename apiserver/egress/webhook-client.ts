@@ -5,7 +5,7 @@ import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest, type RequestOptions } from 'node:https';
 import { isIP } from 'node:net';
 import { sleep, systemClock } from '../../base/clock.ts';
-import { linkedAbort } from '../../base/abort.ts';
+import { linkedAbort, unlessAborted } from '../../base/abort.ts';
 import { addressOf } from '../../base/net/host-port.ts';
 import { expectServerName } from '../../base/net/server-name.ts';
 import { startTimeout } from '../../base/time/timeout.ts';
@@ -52,7 +52,7 @@ const tlsOptions = (target: WebhookTarget, host: string): RequestOptions => {
     allowPartialTrustChain,
     rejectUnauthorized: !insecure,
     // Node.js checks the dialed address by itself. It never reuses the connection of a request with its own check
-    ...(isDialedIp ? {} : expectServerName(serverName)),
+    ...(isDialedIp ? { servername: '' } : expectServerName(serverName)),
   };
 };
 
@@ -157,9 +157,9 @@ export class WebhookClient {
         ...(protocol === 'https:' && tlsOptions(target, named.host)),
         ...(await this.#egress.towards({ host, protocol }, endpoint === undefined ? 'controlplane' : 'cluster')),
       };
-      return await exchange(options, body);
+      return await unlessAborted(exchange(options, body), signal); // a request that waits for a socket ignores `signal`
     } catch (error) {
-      if (error instanceof WebhookCallFailure) throw error;
+      if (error instanceof WebhookCallFailure && error !== signal.reason) throw error;
       const reason = signal.aborted
         ? (signal.reason as Error).message
         : connectionErrorText(error as NodeJS.ErrnoException, host, port);
