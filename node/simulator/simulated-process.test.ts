@@ -40,6 +40,15 @@ const cases: [name: string, argv: string[], exit: { code: number; afterMs: numbe
     { code: 1, afterMs: 0 },
     [text, text],
   ]),
+  ['an assignment after a failure', ['sh', '-c', 'false || A=1'], { code: 0, afterMs: 0 }],
+  [
+    'an escaped quote',
+    ['sh', '-c', String.raw`echo 'it'\''s'; echo "5\" a"; sleep 5; echo it\'s`],
+    { code: 0, afterMs: 5000 },
+    ["it's", '5" a', "it's"],
+  ],
+  ['a program behind env', ['sh', '-c', 'A=1 env B=2 server'], undefined],
+  ['a script behind env', ['/usr/bin/env', 'A=1', 'sh', '-c', 'exit 3'], { code: 3, afterMs: 0 }],
   ['a loop in an inner shell', ['sh', '-c', 'echo a; sh -c "while true; do sleep 1; done"'], undefined, ['a']],
   ['a loop', ['sh', '-c', 'while true; do sleep 1; done'], undefined],
   ['exec of a server', ['sh', '-c', 'touch x; exec httpd -f'], undefined],
@@ -149,5 +158,11 @@ void t.test('comments do not change what a script does', (t) => {
     t.strictSame(run([comment, ...lines].join(` ${comment}\n`)), run(lines.join('\n')), comment);
   }
   t.equal(run(lines.join('\n')).lines[0]?.text, 'a #1 b#c');
+  t.end();
+});
+
+void t.test('an endless loop behind a wrapper runs for ever, also in a Job', (t) => {
+  for (const wrapper of ['env A=1 sh', 'nohup sh', 'su app'])
+    t.equal(simulatedProcess(['sh', '-c', `${wrapper} -c 'while true; do sleep 1; done'`], {}, true).exit, undefined);
   t.end();
 });

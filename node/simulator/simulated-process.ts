@@ -83,7 +83,15 @@ const instant = new Set(
 );
 const shells = new Set(['sh', 'bash', 'ash', 'dash']);
 const baseName = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
-const withoutComments = (script: string): string => script.replace(/("[^"]*"|'[^']*')|(?<![^\s;&|])#.*/g, '$1');
+/** An escaped character or a quoted string. An unclosed quote runs to the end, which keeps the search linear. */
+const literal = /\\[^\n]|"(?:[^"\\]|\\[^])*"?|'[^']*'?/g;
+const literalOrComment = new RegExp(`(${literal.source})|(?<![^\\s;&|])#.*`, 'g');
+const withoutComments = (script: string): string => script.replace(literalOrComment, '$1');
+
+function textOf(quoted: string): string {
+  if (quoted.startsWith('\\')) return quoted.slice(1);
+  return quoted.startsWith('"') ? quoted.slice(1, -1).replace(/\\(["\\$`])/g, '$1') : quoted.slice(1, -1);
+}
 
 function runSleep(args: readonly string[], walk: Walk): void {
   const total = args.reduce((sum, arg) => sum + (parseDurationMs(arg) ?? NaN), 0);
@@ -96,6 +104,8 @@ function print(walk: Walk, text: string): void {
   if (walk.lines.length < linesMax) walk.lines.push({ atMs: walk.atMs, text });
   walk.lastCode = 0;
 }
+
+const isProgram = (word: string): boolean => !/^-|=/.test(word);
 
 function runCommand(argv: readonly string[], walk: Walk): void {
   const [program = '', ...args] = argv;
@@ -112,7 +122,10 @@ function runCommand(argv: readonly string[], walk: Walk): void {
   } else if (name === 'pause' || (name === 'tail' && args.some((arg) => /^(-\w*[fF]|--follow)/.test(arg)))) {
     walk.forever = true;
   } else if (shells.has(name)) runShell(args, walk);
+  else if (name === 'env' && args.some(isProgram)) runCommand(args.slice(args.findIndex(isProgram)), walk);
   else if (instant.has(name)) walk.lastCode = 0;
+  // a wrapper such as `nohup sh -c '…'`
+  else if (args.some((arg, i) => args[i - 1] === '-c' && isEndless(arg))) walk.forever = true;
   else runUnknown(walk);
 }
 
@@ -137,8 +150,8 @@ function runScript(source: string, walk: Walk): void {
   // numbered marks stand in for quoted strings, so that nothing in them counts as an operator
   const strings: string[] = [];
   const script = source
-    .replace(/"[^"]*"|'[^']*'/g, (quoted) =>
-      quoted.startsWith('"') && quoted.includes('$(') ? quoted : `\ue000${strings.push(quoted.slice(1, -1)) - 1}\ue000`,
+    .replace(literal, (quoted) =>
+      quoted.startsWith('"') && quoted.includes('$(') ? quoted : `\ue000${strings.push(textOf(quoted)) - 1}\ue000`,
     )
     .replace(/\\\n/g, '')
     .replace(/(&&|\|\|)\s+/g, '$1 ');
@@ -160,9 +173,9 @@ function runScript(source: string, walk: Walk): void {
         .replace(/^(\w+=\S*\s*)+/, '')
         .match(/\S+/g)
         ?.map(unquote) ?? [];
-    if (skip || words.length === 0) continue;
+    if (skip || text === '') continue;
     const printed = walk.lines.length;
-    runCommand(words, walk);
+    runCommand(words.length > 0 ? words : ['true'], walk); // an assignment succeeds
     if (/(?<![2>])>(?!&[12]|\s*\/dev\/std)/.test(parts[i] ?? '')) walk.lines.length = printed; // the output went to a file
   }
 }
