@@ -91,7 +91,7 @@ export function tickLeader(raft: Raft): void {
   raft.heartbeatElapsed++;
   raft.timer.elapsed++;
   if (raft.config.checkQuorum && starvesQuorum(raft)) {
-    raft.stalls.steppedDown();
+    raft.stalls.steppedDown(raft.log.committed);
     becomeFollower(raft, raft.term, '', 'entries reach no majority');
     return;
   }

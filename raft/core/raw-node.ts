@@ -81,7 +81,7 @@ export class RawNode implements RawNodeApi {
   }
 
   tick(): void {
-    this.#raft.stalls.tick();
+    this.#raft.stalls.tick(this.#raft.leader !== '', this.#raft.log.committed);
     if (this.#raft.role === 'leader') {
       tickLeader(this.#raft);
       return;

@@ -1,3 +1,5 @@
+import type { LogIndex } from './types.ts';
+
 /** A leader steps down when a majority has received none of its appends for this many election timeouts. */
 const stalledTimeouts = 2;
 /**
@@ -21,12 +23,15 @@ export class StallGuard {
   readonly #electionTicks: number;
   #ticksSinceStall = Infinity;
   #doublings = 0;
+  #committedAtStall: LogIndex | undefined;
 
   constructor(electionTicks: number) {
     this.#electionTicks = electionTicks;
   }
 
-  tick(): void {
+  /** Time stands still under a leader that has committed nothing, or two stalled members could lead in turn forever. */
+  tick(hasLeader: boolean, committed: LogIndex): void {
+    if (hasLeader && committed === this.#committedAtStall) return;
     if (++this.#ticksSinceStall > rememberedTimeouts * this.#electionTicks) this.#doublings = 0;
   }
 
@@ -39,7 +44,8 @@ export class StallGuard {
     return this.#ticksSinceStall < abstainedTimeouts * this.#electionTicks * this.#doublings;
   }
 
-  steppedDown(): void {
+  steppedDown(committed: LogIndex): void {
+    this.#committedAtStall = committed;
     this.#ticksSinceStall = 0;
     this.#doublings = Math.min(doublingsMax, this.#doublings + 1);
   }
