@@ -42,11 +42,8 @@ function watchLateness(record: (lateness: Lateness) => void): void {
   };
   let before = { cpuMs, atMs: measuredMs };
   let busy: NodeJS.Timeout | undefined;
-  let isFirst = true; // the first run is late on purpose; see `Beat`
   inBackground(restingPeriodMs, () => {
-    if (isFirst) measuredMs = systemClock.monotonicMs() - restingPeriodMs;
     if (busy === undefined) measure(restingPeriodMs);
-    isFirst = false;
     const now = { cpuMs: busy === undefined ? cpuMs : readCpuMs(), atMs: systemClock.monotonicMs() };
     const isBusy = now.cpuMs - before.cpuMs >= busyFrom * (now.atMs - before.atMs);
     before = now;
