@@ -62,3 +62,4 @@ export {
 } from './state/config/machine-table.ts';
 export { linkedClusters } from './state/project/state-home.ts';
 export { clusterUidIn, firstKey } from './state/layout/cluster-uid.ts';
+export { refuseOtherFile } from './state/project/other-file.ts';

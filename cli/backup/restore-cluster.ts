@@ -19,6 +19,7 @@ import {
 import {
   checkBackupFile,
   findFolder,
+  refuseOtherFile,
   findState,
   layoutOf,
   noteOrigin,
@@ -82,6 +83,7 @@ export async function restoreCluster(backup: string, options: RestoreClusterOpti
   const restore = async (dataDir: string): Promise<void> => {
     // restore into the existing cluster; if its data folder is lost, into the cluster that cluster.yaml describes
     const existing = findState(dataDir);
+    if (existing) refuseOtherFile(options, place, existing.config);
     const wanted = existing ? undefined : wantedFor({ file: options.file, dataDir: options.dataDir }, place, dataDir);
     const layout = existing ?? layoutOf(wanted!.config);
     requireOwnStore(layout.config, 'a restore', instead);

@@ -1,9 +1,7 @@
 import { rmSync, rmdirSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, join } from 'node:path';
 import { print } from '../../base/print.ts';
 import { isSameFile } from '../../base/files/same-file.ts';
-import { shellQuote } from '../../base/text/shell-quote.ts';
-import { UserError } from '../../base/user-error.ts';
 import {
   Cluster,
   deleteLeftoverFolders,
@@ -19,13 +17,13 @@ import {
   hasCluster,
   hasOwnStore,
   haltOf,
-  homePath,
   linkTarget,
   loadStateOrDefaults,
   originOf,
   originalOf,
   otherMachines,
   ownMachine,
+  refuseOtherFile,
 } from '../../cluster/files.ts';
 import type { ClusterPlace } from '../../cluster/files.ts';
 import { removeLeftoverCgroups } from '../../node/namespaces/left-cgroups.ts';
@@ -91,24 +89,14 @@ async function deleteRemains(folder: string): Promise<boolean> {
   return true;
 }
 
-/** Throws if the cluster was not made from `file`. By default, all files of a folder lead to one cluster. */
-function refuseOtherFile(file: string, dataDir: string, folder: string): void {
-  const { given, file: own, links = dataDir } = originOf(dataDir);
-  if (given === undefined || (own !== undefined && isSameFile(resolve(links, own), homePath(file)))) return;
-  throw new UserError(
-    `the cluster in ${folder} has another name than ${file} gives it, and was not started from that file. ` +
-      `To delete it anyway, run \`kuorum reset --data-dir ${shellQuote(folder)}\``,
-  );
-}
-
 /** `kuorum reset` */
 export async function reset(place: ClusterPlace, yes: boolean): Promise<void> {
-  const { folder, description } = findFolder(place, 'project');
+  const found = findFolder(place, 'project');
+  const { folder } = found;
   if (await deleteRemains(folder)) return;
   // this throws if the folder lacks our state file, so that we never delete a folder that is not ours
   const { config, dataDir } = loadStateOrDefaults(resolveDataDir(folder));
-  if (place.file !== undefined && description?.config.name !== config.name)
-    refuseOtherFile(place.file, dataDir, folder);
+  refuseOtherFile(place, found, config);
   // ask for confirmation only in a terminal, not in scripts
   if (!yes && canAsk()) {
     if (otherMachines(config.machines).length > 0 && haltOf(dataDir) === undefined) {

@@ -106,10 +106,14 @@ void t.test('KUBECONFIG selects the cluster, except for `kuorum reset`', async (
   t.match(await tryIn('.', 'reset --yes', env), { code: 1, stderr: /no cluster in/ });
 });
 
-void t.test('reset does not delete a cluster for a file that describes another one', async (t) => {
-  writeFileSync(at('shop', 'ci.yaml'), 'name: ci');
-  t.match(await tryIn('shop', 'reset -f ci.yaml'), { code: 1, stderr: /was not started from that file/ });
-  rmSync(at('shop', 'ci.yaml'));
+void t.test('reset and restore spare the cluster if given a file that describes another one', async (t) => {
+  await runIn('shop', 'snapshot save ci.db');
+  for (const text of ['name: ci', 'port: 1443']) {
+    writeFileSync(at('shop', 'ci.yaml'), text);
+    for (const line of ['reset -f ci.yaml', 'restore -f ci.yaml ci.db'])
+      t.match(await tryIn('shop', line), { code: 1, stderr: /was not started from that file/ }, line);
+  }
+  for (const name of ['ci.yaml', 'ci.db']) rmSync(at('shop', name));
 });
 
 void t.test('commands in a copy of the project never change the original’s cluster', async (t) => {

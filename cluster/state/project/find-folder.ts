@@ -158,9 +158,6 @@ function searchFolder({ dataDir, file }: ClusterPlace, search: Search, read: typ
   if (search === 'here') return here;
   if (hasCluster(here.folder)) return replacementOf(here, resolve('.'), search) ?? here;
   const named = search === 'anywhere' ? folderOfKubeconfig() : undefined;
-  // kubectl may take its current context from another of the files
-  if (named && process.env['KUBECONFIG']?.includes(delimiter))
-    warn(`KUBECONFIG has several files; using the cluster in ${named.folder}`);
   return named ?? (here.file === undefined && !existsSync(here.folder) ? folderAbove(read, search) : undefined) ?? here;
 }
 
