@@ -9,12 +9,15 @@ export interface LineFilter {
 }
 
 export function pattern(text: string, flag: string): RegExp {
-  try {
-    return new RegExp(text, 'u');
-  } catch {
-    // without the flag, a lone `{` and an escape such as `\-` are plain characters, as in Go and grep
-    return withErrorPrefix(`${flag} is not a regular expression`, () => new RegExp(text));
-  }
+  return withErrorPrefix(`${flag} is not a regular expression`, () => {
+    try {
+      return new RegExp(text, 'u');
+    } catch (error) {
+      // without the flag, a lone `{` and `\-` are plain characters, as in Go. Go's `\A` or `[[:digit:]]` would be too
+      if (/\\[pPAzQ]|\\x\{|\[:\w+:\]/.test(text)) throw error;
+      return new RegExp(text);
+    }
+  });
 }
 
 /**

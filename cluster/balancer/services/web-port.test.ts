@@ -15,5 +15,7 @@ void t.test('the main web port comes before other HTTP ports, in any order', (t)
     ])
       t.equal(webPortOf({ spec: { ports } }), main);
   t.equal(webPortOf({ spec: { ports: [other, metrics] } }), metrics);
+  const first = { name: 'http-web', port: 9090 };
+  t.equal(webPortOf({ spec: { ports: [first, { name: 'reloader', port: 8080, appProtocol: 'http' }] } }), first);
   t.end();
 });

@@ -16,7 +16,7 @@ export function webPortOf(service: Service): ServicePort | undefined {
   const ports = tcpPortsOf(service);
   const plain = ports.filter((port) => isHttp(port) && !isHttps(port));
   // a name such as `http-metrics` counts only if no port is plainly the main one
-  return plain.find(({ name = '', port }) => !/^(http|web)\W/i.test(name) || port === 80) ?? plain[0] ?? ports[0];
+  return plain.find(({ name = '', port }) => /^(http|web)$/i.test(name) || port === 80) ?? plain[0] ?? ports[0];
 }
 
 export const httpsPortOf = (service: Service): ServicePort | undefined => tcpPortsOf(service).find(isHttps);

@@ -13,8 +13,15 @@ void t.test('repeated replacements of pods are a problem, but repeated rollouts 
   const deleted = [{ reason: 'SuccessfulDelete', count: 10, message: 'Delete Pod web-0' }];
   t.match(whatOf('StatefulSet', 1, deleted), 'again and again');
   t.notMatch(whatOf('StatefulSet', 11, deleted), 'again and again');
-  const failed = Array.from({ length: 6 }, (_, i) => ({ reason: 'FailedDaemonPod', count: 1, message: `web-${i}` }));
+  const failed = Array.from({ length: 6 }, (_, i) => ({
+    reason: 'FailedDaemonPod',
+    count: 1,
+    message: `web-${i} on node a`,
+  }));
   t.match(whatOf('DaemonSet', 1, failed), 'again and again');
   t.notMatch(whatOf('DaemonSet', 1, failed.slice(4)), 'again and again');
+  const spread = failed.map((event, i) => ({ ...event, message: `web-${i} on node n${i}` }));
+  t.notMatch(whatOf('DaemonSet', 1, spread), 'again and again');
+  t.match(whatOf('StatefulSet', 60, [{ ...deleted[0], count: 50 }]), 'again and again');
   t.end();
 });

@@ -14,6 +14,8 @@ import { podSubPathCause } from './sub-path-causes.ts';
  * Pods count as failing once their controller has replaced them this many times. Rollouts do not count.
  */
 const replacementsMax = 5;
+/** The generation counts all changes ever made, but an event counts only recent ones. */
+const recentRolloutsMax = 30;
 
 /** Maps the API server's rejection messages to a cause, advice and a field path, which is relative to the pod. */
 const refusalRules: readonly Rule[] = [
@@ -210,16 +212,18 @@ function ownCause(object: AnyObject, cluster: ClusterView): Cause | undefined {
 
 /** If a StatefulSet or DaemonSet has replaced failed pods often, returns the message of the last such event. */
 function repeatedReplacement(object: AnyObject, cluster: ClusterView): string | undefined {
-  const isDaemonSet = object.kind === 'DaemonSet';
-  if (!isDaemonSet && object.kind !== 'StatefulSet') return undefined;
-  const events = cluster
-    .events(object)
-    .filter(({ reason }) => reason === (isDaemonSet ? 'FailedDaemonPod' : 'SuccessfulDelete'));
-  // a DaemonSet's pods have new names, and so new events. A StatefulSet's event also counts each rollout
-  const times = isDaemonSet
-    ? events.reduce((sum, { count }) => sum + count, 0)
-    : (events.at(-1)?.count ?? 0) - (object.metadata?.generation ?? 0);
-  return times >= replacementsMax ? events.at(-1)?.message : undefined;
+  if (object.kind === 'DaemonSet') {
+    // each pod has a new name, and so a new event
+    const failures = cluster.events(object).filter(({ reason }) => reason === 'FailedDaemonPod');
+    const byNode = Map.groupBy(failures, ({ message }) => / on node (\S+)/.exec(message)?.[1]);
+    return byNode
+      .values()
+      .find(({ length }) => length >= replacementsMax)
+      ?.at(-1)?.message;
+  }
+  const deleted = object.kind === 'StatefulSet' ? lastEvent(cluster.events(object), 'SuccessfulDelete') : undefined;
+  const rollouts = Math.min(object.metadata?.generation ?? 0, recentRolloutsMax);
+  return deleted && deleted.count - rollouts >= replacementsMax ? deleted.message : undefined;
 }
 
 /** Finds what is wrong with a Deployment, ReplicaSet, ReplicationController, StatefulSet or DaemonSet. */
