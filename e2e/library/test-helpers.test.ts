@@ -63,6 +63,7 @@ void t.test('the helpers read, change and wait for objects', async (t) => {
     await cluster.waitUntil(async () =>
       (await cluster.list('events', inShop)).some(({ reason }) => reason === 'FailedScheduling'),
     );
+    await cluster.waitFor(stuck, ({ status }) => JSON.stringify(status).includes('MinimumReplicas'), longWait);
     const error = await cluster.waitFor(stuck, 'Available', { timeoutMs: 100 }).then(String, String);
     t.match(error, /^Error: Deployment stuck is not as expected after 100 ms: Available is False \(MinimumReplicas/);
     t.match(error, /\nproblems:\n {2}✗ deployment\/stuck cannot start: no node has the label disk=ssd/);
