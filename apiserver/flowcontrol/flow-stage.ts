@@ -2,7 +2,7 @@ import { privilegedGroup } from '../authorization/union-authorizer.ts';
 import type { RequestContext } from '../request/request-context.ts';
 import type { Stage } from '../request/stage.ts';
 import { isLongRunning } from '../request/long-running.ts';
-import { readVerbs } from '../request/request-info.ts';
+import { readVerbs, isTrue } from '../request/request-info.ts';
 import type { Classified, FlowController } from './flow-controller.ts';
 import type { Rejection } from './priority-level.ts';
 
@@ -24,7 +24,7 @@ function label(ctx: RequestContext, { schema, level }: Classified): void {
 
 /** True for a watch that does not begin with the existing objects. */
 const isResumedWatch = ({ info, query }: RequestContext): boolean =>
-  info.verb === 'watch' && Number(query.get('resourceVersion')) > 0 && query.get('sendInitialEvents') !== 'true';
+  info.verb === 'watch' && Number(query.get('resourceVersion')) > 0 && !isTrue(query.get('sendInitialEvents'));
 
 async function seatsOf(
   controller: FlowController,
