@@ -1,12 +1,10 @@
-import { allKinds } from '../../../api/kinds/all-kinds.ts';
+import { builtInGroups } from '../../../api/kinds/lookup.ts';
 import { lookupTable } from '../../../base/lookup-table.ts';
 import { isObject } from '../../../base/json-object.ts';
 import type { KubeObject } from '../../../client/types.ts';
 
 /** A flattened object: maps each field's path to its value as JSON, such as `spec.ports[http].port` → `80`. */
 export type Fields = ReadonlyMap<string, string>;
-
-const builtInGroups = new Set(allKinds.map(({ info }) => info.group));
 
 export const isCustom = ({ apiVersion = '' }: KubeObject): boolean =>
   apiVersion.includes('.') && !builtInGroups.has(apiVersion.split('/')[0]!);

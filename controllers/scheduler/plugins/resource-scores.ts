@@ -1,3 +1,4 @@
+import { isHugePages } from '../../../api/validation/resource-names.ts';
 import { scoreMax, type NodeInfo, type PodInfo } from '../framework.ts';
 
 export interface WeightedResource {
@@ -64,9 +65,7 @@ export const countedFor = (
   resources.flatMap(({ name, weight }) => {
     const isAssumed = name === 'cpu' || name === 'memory';
     const wanted = (isAssumed ? assumedRequests : requests)[name] ?? 0;
-    return wanted === 0 && (name.includes('/') || name.startsWith('hugepages-'))
-      ? []
-      : { name, weight, wanted, isAssumed };
+    return wanted === 0 && (name.includes('/') || isHugePages(name)) ? [] : { name, weight, wanted, isAssumed };
   });
 
 /** Returns the weighted average of the scores of those resources that the node has. */

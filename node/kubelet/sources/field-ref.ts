@@ -1,3 +1,4 @@
+import { isHugePages } from '../../../api/validation/resource-names.ts';
 import { containerNamed } from '../../../api/pods/containers.ts';
 import { lookupTable } from '../../../base/lookup-table.ts';
 import { goQuote } from '../../../api/meta/go-text.ts';
@@ -62,7 +63,7 @@ export function resourceValue(
   if (!match) throw new Error(`unsupported container resource: ${selector.resource}`);
   const [, kind, name = ''] = match;
   const resources = container.resources ?? {};
-  const ofNode = name.startsWith('hugepages-') ? {} : node.allocatable;
+  const ofNode = isHugePages(name) ? {} : node.allocatable;
   const limits = [resources.limits, pod.spec?.resources?.limits, ofNode].map((list) => list?.[name] ?? '0');
   const amount =
     kind === 'limits'
