@@ -3,7 +3,7 @@ import type { Pod } from '../../../../api/types/core-v1.ts';
 import type { CSIDriverSpec } from '../../../../api/types/storage-v1.ts';
 import type { PodSources } from '../../sources/pod-sources.ts';
 import { accessMode, nodeCapability } from './csi-proto.ts';
-import { capabilityOf, podContext } from './csi-request.ts';
+import { capabilityOf, takesGroup, podContext } from './csi-request.ts';
 
 const pod: Pod = { metadata: { name: 'p', namespace: 'ns', uid: 'u' }, spec: { containers: [] } };
 const payload = Buffer.from(JSON.stringify({ exp: 1_800_000_000 })).toString('base64url');
@@ -39,9 +39,17 @@ void t.test('capabilityOf uses the newer access modes and volumeMountGroup only 
     ['ReadWriteMany', all, accessMode.multiNodeMultiWriter, '7'],
   ];
   for (const [mode, capabilities, expected, volumeMountGroup] of cases) {
-    const asked = capabilityOf({ ...wanted, mode }, capabilities, 7);
+    const asked = capabilityOf({ ...wanted, modes: [mode] }, capabilities, 7);
     t.match(asked, { accessMode: { mode: expected }, mount: { volumeMountGroup } }, `${mode}, ${capabilities.size}`);
   }
-  t.strictSame(capabilityOf({ ...wanted, mode: 'ReadWriteOnce', isBlock: true }, all, 7).block, {});
+  t.strictSame(capabilityOf({ ...wanted, modes: ['ReadWriteOnce'], isBlock: true }, all, 7).block, {});
+  t.end();
+});
+
+void t.test('a volume takes the fsGroup if any of its access modes has one writer', (t) => {
+  const source = { driver: 'd', volumeHandle: 'h', fsType: 'ext4' };
+  const wanted = { name: 'v', source, isBlock: false, readonly: false, mountFlags: [] };
+  t.equal(takesGroup(undefined, { ...wanted, modes: ['ReadOnlyMany', 'ReadWriteOnce'] }), true);
+  t.equal(takesGroup(undefined, { ...wanted, modes: ['ReadOnlyMany', 'ReadWriteMany'] }), false);
   t.end();
 });

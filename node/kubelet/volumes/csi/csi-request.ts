@@ -15,9 +15,8 @@ export interface WantedVolume {
   readonly claim?: PersistentVolumeClaim;
   readonly isBlock: boolean;
   readonly readonly: boolean;
-  /** the first access mode, which the driver gets */
-  readonly mode: string;
-  readonly otherModes?: readonly string[];
+  /** the access modes; the driver gets the first */
+  readonly modes: readonly [string, ...string[]];
   readonly mountFlags: readonly string[];
 }
 
@@ -33,11 +32,11 @@ function accessModeOf(mode: string, capabilities: ReadonlySet<number>): number {
 }
 
 export function capabilityOf(
-  { source, mode, mountFlags, isBlock }: WantedVolume,
+  { source, modes, mountFlags, isBlock }: WantedVolume,
   capabilities: ReadonlySet<number>,
   group: number | undefined,
 ): VolumeCapability {
-  const access = { accessMode: { mode: accessModeOf(mode, capabilities) } };
+  const access = { accessMode: { mode: accessModeOf(modes[0], capabilities) } };
   if (isBlock) return { block: {}, ...access };
   const volumeMountGroup = group !== undefined && capabilities.has(nodeCapability.volumeMountGroup) ? `${group}` : '';
   return { mount: { fsType: source.fsType ?? '', mountFlags, volumeMountGroup }, ...access };
@@ -47,9 +46,9 @@ export function capabilityOf(
  * True if the volume's files get the pod's fsGroup. The default fsGroupPolicy requires the access mode ReadWriteOnce or
  * ReadWriteOncePod, and an `fsType`.
  */
-export function takesGroup(driver: CSIDriver | undefined, { source, mode, otherModes = [] }: WantedVolume): boolean {
+export function takesGroup(driver: CSIDriver | undefined, { source, modes }: WantedVolume): boolean {
   const policy = driver?.spec.fsGroupPolicy ?? 'ReadWriteOnceWithFSType';
-  const hasOneWriter = [mode, ...otherModes].some((each) => each.startsWith('ReadWriteOnce'));
+  const hasOneWriter = modes.some((mode) => mode.startsWith('ReadWriteOnce'));
   return policy === 'File' || (policy !== 'None' && hasOneWriter && Boolean(source.fsType));
 }
 

@@ -79,10 +79,18 @@ const isAttached = ({ wanted, driver }: Mounting): boolean =>
 
 function wantedOf({ volume: { metadata, spec }, claim, readonly }: ClaimedVolume): WantedVolume {
   if (!spec?.csi) throw new MissingSourceError(`persistent volume "${metadata?.name}" has no CSI source`);
-  const [mode = 'ReadWriteOnce', ...otherModes] = spec.accessModes ?? [];
+  const [first = 'ReadWriteOnce', ...others] = spec.accessModes ?? [];
   const isBlock = spec.volumeMode === 'Block';
   const { mountOptions: mountFlags = [] } = spec;
-  return { name: metadata?.name ?? '', source: spec.csi, claim, isBlock, readonly, mode, otherModes, mountFlags };
+  return {
+    name: metadata?.name ?? '',
+    source: spec.csi,
+    claim,
+    isBlock,
+    readonly,
+    modes: [first, ...others],
+    mountFlags,
+  };
 }
 
 function inlineOf(pod: Pod, { name, csi }: Volume): WantedVolume {
@@ -92,7 +100,7 @@ function inlineOf(pod: Pod, { name, csi }: Volume): WantedVolume {
   const secret = csi.nodePublishSecretRef && { name: csi.nodePublishSecretRef.name, namespace };
   const source = { ...csi, volumeHandle, nodePublishSecretRef: secret };
   const readonly = csi.readOnly === true;
-  return { name, source, isBlock: false, readonly, mode: 'ReadWriteOnce', mountFlags: [] };
+  return { name, source, isBlock: false, readonly, modes: ['ReadWriteOnce'], mountFlags: [] };
 }
 
 /**
