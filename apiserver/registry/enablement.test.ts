@@ -118,7 +118,8 @@ void t.test('settings such as api/alpha=false affect neither custom resources no
 });
 
 void t.test('api/v1 names the core group, like v1', (t) => {
-  const enables = enablement({ runtimeConfig: readRuntimeConfig(['api/all=false', 'api/v1=']) });
+  const enables = enablement({ runtimeConfig: readRuntimeConfig(['api/all=false', 'api/v1=true']) });
+  t.strictSame(readRuntimeConfig(['api/v1=']), readRuntimeConfig(['api/v1=true']));
   t.equal(enables('', 'v1', 'pods'), true);
   t.equal(enables('apps', 'v1', 'deployments'), false);
   t.end();

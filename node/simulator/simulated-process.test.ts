@@ -161,7 +161,7 @@ void t.test('comments do not change what a script does', (t) => {
   t.end();
 });
 
-void t.test('an endless loop behind a wrapper runs for ever, also in a Job', (t) => {
+void t.test('a script that starts an endless loop through env, nohup or su never exits, even in a Job', (t) => {
   for (const wrapper of ['env A=1 sh', 'nohup sh', 'su app'])
     t.equal(simulatedProcess(['sh', '-c', `${wrapper} -c 'while true; do sleep 1; done'`], {}, true).exit, undefined);
   t.end();
