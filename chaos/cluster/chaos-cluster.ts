@@ -141,7 +141,8 @@ export class ChaosCluster {
     }
     for (const { name, dir } of hasLoopDisks ? this.layout.replicas : []) {
       signal.throwIfAborted();
-      await (this.#mounting = LoopDisk.create(dir).then((disk) => this.#disks.set(name, disk)));
+      this.#mounting = LoopDisk.create(dir).then((disk) => this.#disks.set(name, disk));
+      await this.#mounting;
     }
     const problems = await this.#cluster.run(plan, {
       signal,

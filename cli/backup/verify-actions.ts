@@ -78,10 +78,11 @@ function differences(loaded: readonly Loaded[]): Fault[] {
       const what = `it belongs to cluster ${clusterId}, but ${first.place.name} belongs to cluster ${first.clusterId}`;
       return [{ file: place.directory, what }];
     }
-    // hashes are comparable only after the same compaction. If no earlier member has it, this finds the member itself
+    // hashes are comparable only after the same compaction
     const peer = loaded.find(
       (each) => each.clusterId === clusterId && each.state.mvcc.compactRevision === state.mvcc.compactRevision,
     )!;
+    if (peer.place === place) return [];
     const revision = Math.min(commitRevision, peer.commitRevision);
     if (revision < Math.max(2, state.mvcc.compactRevision)) return [];
     if (state.mvcc.hash(revision).hash === peer.state.mvcc.hash(revision).hash) return [];

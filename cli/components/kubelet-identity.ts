@@ -50,13 +50,15 @@ const kubeconfigText = ({ servers, ca, insecureSkipTlsVerify, tlsServerName }: C
 const pairIn = ({ cert, key }: ClientConfig): CertificatePair | undefined =>
   cert === undefined || key === undefined ? undefined : { cert, key };
 
-function isLoadable(kubeconfig: string, log: Log): boolean {
+/** Returns undefined if the file is missing, or if it is unusable and the kubelet can bootstrap a new one. */
+function existingConfig(kubeconfig: string, canBootstrap: boolean, log: Log): ClientConfig | undefined {
+  if (!existsSync(kubeconfig)) return undefined;
   try {
-    configFrom(kubeconfig);
-    return true;
+    return configFrom(kubeconfig);
   } catch (error) {
+    if (!canBootstrap) throw error;
     log.warn({ error: messageOf(error) }, 'cannot use the kubeconfig; bootstrapping again');
-    return false;
+    return undefined;
   }
 }
 
@@ -78,16 +80,16 @@ export async function kubeletClient(
     return { client, parts: [stopsClient(client)] };
   };
   if (bootstrap === undefined && !rotateCertificates) return plainClient();
-  const isNew = !existsSync(path) || (bootstrap !== undefined && !isLoadable(path, log));
+  const existing = existingConfig(path, bootstrap !== undefined, log);
   const store = new CertificateStore(certificateFolder(values), 'kubelet-client');
   const need = { nodeName, use: 'client' } as const;
   const chance = systemRandom.next();
-  const initial = isNew ? undefined : pairIn(configFrom(path));
+  const initial = existing && pairIn(existing);
   const bootstrapClient = bootstrap === undefined ? undefined : () => createKubeClient(configFrom(bootstrap));
   const options = { store, need, initial, bootstrapClient, clock: systemClock, log, chance };
   const certificate = await RotatingCertificate.open(options);
   const hasExpired = initial !== undefined && lifetimeOf(initial).untilMs <= machineTimeMs(systemClock);
-  const needsBootstrap = bootstrap !== undefined && (isNew || hasExpired);
+  const needsBootstrap = bootstrap !== undefined && (existing === undefined || hasExpired);
   if (!needsBootstrap && !rotateCertificates) return plainClient();
   if (needsBootstrap) {
     const config = configFrom(bootstrap);

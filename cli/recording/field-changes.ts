@@ -41,7 +41,8 @@ export function fieldChanges(before: unknown, after: unknown, path = ''): string
   const lines = [...fields].flatMap((field) =>
     fieldChanges(getOwn(old, field), getOwn(now, field), joined(path, field)),
   );
-  const [oldOrder, newOrder] = [old, now].map((items) => Object.keys(items).join(''));
-  const isReordered = lines.length === 0 && Array.isArray(after) && oldOrder !== newOrder;
-  return isReordered ? [`${path}: order ${oldOrder} → ${newOrder}`] : lines;
+  if (lines.length > 0 || !Array.isArray(after)) return lines;
+  const oldOrder = Object.keys(old).join('');
+  const newOrder = Object.keys(now).join('');
+  return oldOrder === newOrder ? [] : [`${path}: order ${oldOrder} → ${newOrder}`];
 }

@@ -122,9 +122,10 @@ export class StaticPods {
     for (const [key, pod] of this.#running) {
       const uid = pod.metadata?.uid ?? '';
       if (this.#wanted.get(key)?.metadata?.uid === uid) continue;
-      isWaiting ||= runner.has(uid);
-      if (runner.has(uid)) runner.gone(uid);
-      else this.#running.delete(key);
+      if (runner.has(uid)) {
+        runner.gone(uid);
+        isWaiting = true;
+      } else this.#running.delete(key);
     }
     this.#cancelRecheck?.();
     if (isWaiting) this.#cancelRecheck = clock.after(terminationCheckMs, () => this.recheck());
