@@ -91,13 +91,10 @@ function deviceValue(driver: string, device: Device): CelValue {
 /** Throws an error with Kubernetes' message if the expression fails for this device. */
 export type DeviceSelects = (driver: string, device: Device) => boolean;
 
-/** The cost limit of one selector for one device. */
-const selectorCostMax = 1_000_000;
-
 const selectsBy =
   (program: Program): DeviceSelects =>
   (driver, device) => {
-    const outcome = evaluate(program, { device: deviceValue(driver, device) }, selectorCostMax);
+    const outcome = evaluate(program, { device: deviceValue(driver, device) });
     if ('error' in outcome) throw new Error(`CEL runtime error: ${outcome.error.message}`);
     if (typeof outcome.value !== 'boolean') throw new Error('CEL runtime error: the result is not a bool');
     return outcome.value;

@@ -1,3 +1,4 @@
+import { floorDivide } from './libraries/arithmetic.ts';
 import { CelType } from './types.ts';
 import { CelDuration, CelTimestamp, CelUint, nanosPerSecond, runtimeType, type CelValue } from './values.ts';
 
@@ -14,17 +15,12 @@ const offsetText = (seconds: number): string => {
 
 /** RFC 3339 without trailing zeros in the fractional seconds: `2023-01-01T00:00:00.5Z`. */
 export const formatTimestamp = ({ nanos, offsetSeconds }: CelTimestamp): string => {
-  let seconds = nanos / nanosPerSecond;
-  let rest = nanos % nanosPerSecond;
-  if (rest < 0n) {
-    rest += nanosPerSecond;
-    seconds -= 1n;
-  }
+  const seconds = floorDivide(nanos, nanosPerSecond);
   const whole = new Date((Number(seconds) + offsetSeconds) * 1000)
     .toISOString()
     .replace(/^[+]0*/, '')
     .slice(0, -5);
-  return `${whole}${fractionText(rest)}${offsetText(offsetSeconds)}`;
+  return `${whole}${fractionText(nanos - seconds * nanosPerSecond)}${offsetText(offsetSeconds)}`;
 };
 
 /** Formats a duration in seconds: `5400s`, `0.5s`. */

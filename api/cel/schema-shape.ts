@@ -46,7 +46,6 @@ export interface SchemaNode {
 }
 
 export type ScalarKind =
-  | 'dyn'
   | 'intOrString'
   | 'string'
   | 'bytes'
@@ -61,7 +60,6 @@ export interface ShapeField {
   /** the name in JSON */
   readonly name: string;
   readonly shape: Shape;
-  readonly required: boolean;
 }
 
 /**
@@ -163,7 +161,7 @@ const objectShape = (node: SchemaNode, name: string): Shape => {
     const shape = shapeOf(child, `${name}.${escaped ?? property}`, child['x-kubernetes-embedded-resource']);
     if (shape === undefined) continue;
     const required = node.required?.includes(property) ?? false;
-    if (escaped !== undefined) fields.set(escaped, { name: property, shape, required });
+    if (escaped !== undefined) fields.set(escaped, { name: property, shape });
     if (required && child.default === undefined) sizeMin += property.length + shape.sizeMin + 4;
   }
   const nullable = node.nullable ?? false;

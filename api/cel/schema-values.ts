@@ -46,8 +46,6 @@ const textValue = (shape: ScalarShape, text: string): CelValue => {
 
 const scalarValue = (shape: ScalarShape, value: unknown): CelValue => {
   switch (shape.kind) {
-    case 'dyn':
-      return fromJson(value);
     case 'intOrString':
       if (typeof value === 'string' || (typeof value === 'number' && Number.isInteger(value))) return fromJson(value);
       throw new EvaluationError('invalid data, expected XIntOrString value to be either a string or integer');
@@ -69,7 +67,7 @@ const scalarValue = (shape: ScalarShape, value: unknown): CelValue => {
 /** Converts JSON to a CEL value of this shape. Throws an EvaluationError if the JSON does not match the shape. */
 export const valueOf = (shape: Shape, value: unknown): CelValue => {
   if (value === null || value === undefined) {
-    if (shape.nullable || shape.kind === 'dyn') return null;
+    if (shape.nullable) return null;
     throw new EvaluationError('invalid data, got null for schema with nullable=false');
   }
   switch (shape.kind) {

@@ -1,6 +1,6 @@
 import { daysIn } from '../meta/time.ts';
 import { zoneOffsetMs } from '../cron/time-zone.ts';
-import { checkedDuration, checkedTimestamp } from './libraries/arithmetic.ts';
+import { checkedDuration, checkedTimestamp, floorDivide } from './libraries/arithmetic.ts';
 import { EvaluationError } from './errors.ts';
 import { nanosPerSecond, type CelDuration, type CelTimestamp } from './values.ts';
 
@@ -104,6 +104,6 @@ const zoneOffset = (zone: string, epochMs: number): number => {
 
 /** Returns a Date that is shifted so that its UTC getters, such as getUTCHours, give the local time in `zone`. */
 export const localDate = ({ nanos }: CelTimestamp, zone = ''): Date => {
-  const ms = Number(nanos / 1_000_000n - (nanos % 1_000_000n < 0n ? 1n : 0n));
+  const ms = Number(floorDivide(nanos, 1_000_000n));
   return new Date(ms + zoneOffset(zone, ms) * 1000);
 };

@@ -34,10 +34,6 @@ type Estimator = (site: CallSite) => CallEstimate | undefined;
 const formatPatternMax = 128;
 const formatSizeMax = 64;
 
-const fixed =
-  (cost: number): Estimator =>
-  () => ({ cost: exactly(cost) });
-
 const isText = ({ kind }: CelType): boolean => kind === 'string' || kind === 'bytes';
 
 const literalInt = ({ expr }: Operand): number | undefined =>
@@ -213,11 +209,8 @@ const quote: Estimator = ({ args: [text] }) => {
 const names = (estimator: Estimator, ...functions: readonly string[]): Record<string, Estimator> =>
   Object.fromEntries(functions.map((name) => [name, estimator]));
 
-const authorizerSteps = ['serviceAccount', 'path', 'group', 'resource', 'subresource', 'namespace', 'name'];
-
 const estimators: Readonly<Record<string, Estimator>> = {
-  ...names(fixed(350_000), 'check'),
-  ...names(fixed(1), ...authorizerSteps, 'allowed', 'reason', 'error', 'errored', 'format.named'),
+  check: () => ({ cost: exactly(350_000) }),
   ...names(selector, 'fieldSelector', 'labelSelector'),
   ...names(comparesElements, 'isSorted', 'sum', 'max', 'min', 'indexOf', 'lastIndexOf', 'includes'),
   ...names(transformsArgument, 'url', 'jsonpatch.escapeKey'),

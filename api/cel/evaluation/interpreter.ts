@@ -22,7 +22,6 @@ import {
 } from './plan.ts';
 import { compilePattern } from '../regex.ts';
 import { selectField, selectIndex, testField } from './selection.ts';
-import { isOptional } from '../types.ts';
 import { ArrayList, CelList, CelMap, CelOptional, EntryMap, mapKey, type CelValue } from '../values.ts';
 
 type Scope = ReadonlyMap<string, number>;
@@ -141,12 +140,10 @@ class Planner {
     const special = this.#operator(expr, scope);
     if (special !== undefined) return special;
     const overloads = this.#checked.overloads.get(expr)!;
-    const [{ member, name, args }] = overloads as [(typeof overloads)[0]];
+    const [{ member, name }] = overloads as [(typeof overloads)[0]];
     const operands = (member ? [expr.target!, ...expr.args] : expr.args).map((operand) => this.plan(operand, scope));
     const steps = operands.map(({ step }) => step);
-    if (member && isOptional(args[0]!) && (name === 'or' || name === 'orValue')) {
-      return { step: alternative(steps[0]!, steps[1]!, name === 'orValue') };
-    }
+    if (name === 'or' || name === 'orValue') return { step: alternative(steps[0]!, steps[1]!, name === 'orValue') };
     if (name === '@in' && overloads.length === 1) {
       const known = planMembership(operands[0]!, operands[1]!);
       if (known !== undefined) return known;

@@ -27,6 +27,9 @@ export const divide = (a: bigint, b: bigint): bigint => {
   return a / b;
 };
 
+/** Rounds down, whereas `/` rounds toward zero. `b` must be positive. */
+export const floorDivide = (a: bigint, b: bigint): bigint => a / b - (a % b < 0n ? 1n : 0n);
+
 export const modulo = (a: bigint, b: bigint): bigint => {
   if (b === 0n) throw new EvaluationError('modulus by zero');
   if (a === intMin && b === -1n) throw new EvaluationError('integer overflow');

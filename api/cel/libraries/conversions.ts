@@ -1,5 +1,5 @@
 import { goBoolean } from '../../../base/text/go-flag-values.ts';
-import { checkedInt, checkedTimestamp, checkedUint } from './arithmetic.ts';
+import { checkedInt, checkedTimestamp, checkedUint, floorDivide } from './arithmetic.ts';
 import { displayValue, formatDouble, formatDuration, formatTimestamp } from '../display.ts';
 import type { Library } from '../environment.ts';
 import { EvaluationError } from '../errors.ts';
@@ -101,8 +101,6 @@ const bytesToString = (bytes: Uint8Array): string => {
     throw new EvaluationError('invalid UTF-8 in bytes, cannot convert to string');
   }
 };
-
-const floorDivide = (a: bigint, b: bigint): bigint => a / b - (a % b < 0n ? 1n : 0n);
 
 const sizeFunctions = (['size(TYPE): int', 'TYPE.size(): int'] as const).flatMap((pattern) =>
   (

@@ -1,6 +1,6 @@
 import { checkedDuration, checkedInt, checkedUint } from './arithmetic.ts';
 import type { FunctionEntry, Library } from '../environment.ts';
-import { celEqual } from './equality.ts';
+import { celEqual, listHas } from './equality.ts';
 import { EvaluationError, noSuchOverload } from '../errors.ts';
 import {
   ArrayList,
@@ -143,7 +143,7 @@ export const lists: Library = {
     ...sums,
     ['list<A>.indexOf(A): int', (values, wanted) => indexOf(list(values), wanted), whole],
     ['list<A>.lastIndexOf(A): int', (values, wanted) => lastIndexOf(list(values), wanted), whole],
-    ['list<A>.includes(A): bool', (values, wanted) => indexOf(list(values), wanted) >= 0n, whole],
+    ['list<A>.includes(A): bool', (values, wanted) => listHas(list(values), wanted), whole],
     [
       'list<A>.slice(int, int): list<A>',
       (values, start, end) => slice(list(values), start as bigint, end as bigint),

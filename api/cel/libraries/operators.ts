@@ -123,7 +123,7 @@ export const operators: Library = {
   ],
 };
 
-/** Signatures of indexing, conditional and logical operators, for the type checker. The interpreter evaluates them. */
+/** Signatures of indexing and of short-circuit operators, for the type checker. The interpreter evaluates them. */
 function selections(): FunctionEntry[] {
   const unplanned = (): never => {
     throw noSuchOverload();
@@ -141,6 +141,8 @@ function selections(): FunctionEntry[] {
     '_&&_(bool, bool): bool',
     '_||_(bool, bool): bool',
     '@not_strictly_false(bool): bool',
+    'optional<V>.or(optional<V>): optional<V>',
+    'optional<V>.orValue(V): V',
   ];
   return signatures.map((signature) => [signature, unplanned]);
 }

@@ -22,7 +22,7 @@ const isZero = (value: CelValue): boolean => {
   return zeros.some((zero) => celEqual(zero, value));
 };
 
-/** Functions such as `optional.of` and `.orValue`. `a.?b`, `a[?b]` and `optMap` are syntax, and not defined here. */
+/** Functions such as `optional.of` and `.value`. The interpreter evaluates `a.?b`, `a[?b]`, `or` and `orValue`. */
 export const optionals: Library = {
   functions: [
     ['`optional.of`(V): optional<V>', (value) => CelOptional.of(value)],
@@ -40,14 +40,6 @@ export const optionals: Library = {
         const held = (value as CelOptional).value;
         if (held === undefined) throw new EvaluationError('optional.none() dereference');
         return held;
-      },
-    ],
-    ['optional<V>.or(optional<V>): optional<V>', (a, b) => ((a as CelOptional).value === undefined ? b! : a!)],
-    [
-      'optional<V>.orValue(V): V',
-      (a, b) => {
-        const held = (a as CelOptional).value;
-        return held === undefined ? b! : held;
       },
     ],
   ],
