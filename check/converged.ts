@@ -4,8 +4,6 @@ import type { Findings } from './report.ts';
 export interface LivenessLimits {
   /** The maximum time from the end of the last fault to the next answered write, in the history's time unit. */
   readonly recoveryMax: number;
-  /** The maximum latency of operations that begin at least `recoveryMax` after the last fault. Unchecked if absent. */
-  readonly answerMax?: number;
 }
 
 /** Checks that all members end at the same revision, and that those with equal compact revisions have equal hashes. */
@@ -39,13 +37,5 @@ export function checkLiveness(history: History, limits: LivenessLimits, findings
   if (tried.length > 0 && !done) {
     const text = `no write was answered between the end of the faults (${faultsEndedAt}) and ${due}; the first attempt:`;
     findings.addAbout('Live', text, tried[0]!);
-  }
-  if (limits.answerMax === undefined) return;
-  for (const operation of operations) {
-    const latest = operation.call + limits.answerMax;
-    if (operation.call < due || (endedAt !== undefined && latest > endedAt)) continue;
-    if (isAnswered(operation.outcome) && (operation.return ?? Infinity) <= latest) continue;
-    const text = `not answered within ${limits.answerMax}, long after the faults had ended`;
-    findings.addAbout('Live', text, operation);
   }
 }

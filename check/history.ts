@@ -304,19 +304,16 @@ export interface LockTaken {
 export interface History {
   /** how many units of `Time` make one second. If absent, lease TTLs are not checked */
   readonly unitsPerSecond?: number;
-  /** the state before the first operation; the default is revision 1 without keys */
-  readonly initial?: { readonly revision: number; readonly kvs: readonly Kv[]; readonly compactRevision?: number };
   /** true if some compactions, such as the servers' own, are not recorded. The checks accept gaps that they cause */
   readonly compactedByOthers?: boolean;
   readonly operations: readonly Operation[];
   readonly watches?: readonly Watch[];
   readonly locks?: readonly LockTaken[];
   /**
-   * All revisions after the initial one, in ascending order and without gaps, as one member applied them. They come
-   * from the replicated log, or from an uninterrupted watch on all keys. If absent, the check derives them from the
-   * operations.
+   * All revisions after the empty store's revision 1, in ascending order and without gaps, as one member applied them.
+   * They come from the replicated log, or from an uninterrupted watch on all keys.
    */
-  readonly revisions?: readonly RevisionRecord[];
+  readonly revisions: readonly RevisionRecord[];
   /** the final state of each member, after it has had time to recover from the faults and catch up */
   readonly members?: readonly MemberState[];
   /** when the last fault ended, for the liveness check */

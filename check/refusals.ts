@@ -14,10 +14,7 @@ export class Refusals {
   readonly #findings: Findings;
   readonly #compacts: readonly Operation[];
   readonly #revokes = new Map<LeaseName, Operation[]>();
-  readonly #compactedBefore: number;
   readonly #compactedByOthers: boolean;
-  /** the leases that already had keys when the history began */
-  readonly #old: ReadonlySet<LeaseName>;
   readonly #sightings: Sightings;
 
   constructor(history: History, leases: LeaseTimes, sightings: Sightings, findings: Findings) {
@@ -27,8 +24,6 @@ export class Refusals {
       ({ request, outcome }) => request.kind === 'compact' && mayBeApplied(outcome),
     );
     this.#compactedByOthers = history.compactedByOthers === true;
-    this.#compactedBefore = history.initial?.compactRevision ?? -1;
-    this.#old = new Set(history.initial?.kvs.map(({ lease }) => lease));
     for (const operation of history.operations) {
       const { request, outcome } = operation;
       if (request.kind === 'lease-revoke' && mayBeApplied(outcome))
@@ -62,10 +57,7 @@ export class Refusals {
       case 'compacted': {
         if (this.#compactedByOthers) return undefined;
         // after a compaction to revision r, the store refuses a second compaction to r, but allows a read at r
-        const highest = Math.max(
-          this.#compactedBefore,
-          ...this.#compacts.filter((c) => c.call <= end && c !== operation).map(compactTo),
-        );
+        const highest = Math.max(-1, ...this.#compacts.filter((c) => c.call <= end && c !== operation).map(compactTo));
         const wrong = revisions.every((r) => (request.kind === 'compact' ? r > highest : r >= highest));
         return wrong ? `refused as compacted, but no compaction went beyond ${Math.max(...revisions)}` : undefined;
       }
@@ -85,9 +77,7 @@ export class Refusals {
       case 'lease-exists': {
         const { lease } = request as { lease: LeaseName };
         const other = this.#leases.of(lease).some((grant) => grant.operation.call <= end);
-        return other || this.#old.has(lease)
-          ? undefined
-          : `refused because lease ${lease} exists, which nobody granted`;
+        return other ? undefined : `refused because lease ${lease} exists, which nobody granted`;
       }
       default:
         return undefined; // the linearizability search checks the other errors
@@ -107,7 +97,7 @@ export class Refusals {
     if (request.kind === 'range' && (request.revision ?? 0) > 0) {
       const revision = request.revision ?? 0;
       const done = this.#compacts.filter((c) => isOver(c, operation)).map(compactTo);
-      const compacted = Math.max(this.#compactedBefore, ...done);
+      const compacted = Math.max(...done);
       if (revision < compacted && request.serializable !== true) {
         return `read at revision ${revision} after a compaction to ${compacted}`;
       }
@@ -140,7 +130,6 @@ export class Refusals {
 
   #certainlyGone(lease: LeaseName, operation: Operation): string | undefined {
     const grants = this.#leases.of(lease);
-    if (this.#old.has(lease)) return undefined;
     if (!grants.some((grant) => grant.operation.call <= (operation.return ?? Infinity)))
       return `lease ${lease} was never granted`;
     const revoke = this.#revokes.get(lease)?.find((r) => r !== operation && isOver(r, operation));

@@ -2,7 +2,7 @@ import { partitionPoint } from '../base/partition-point.ts';
 import { describeKv } from './describe.ts';
 import { sameKv } from './difference.ts';
 import { inRange, type View } from './evaluate.ts';
-import type { Event, History, Key, Kv, RevisionRecord } from './history.ts';
+import type { Event, Key, Kv, RevisionRecord } from './history.ts';
 
 /** The value that a key has from `revision` on. */
 interface Stage {
@@ -20,16 +20,11 @@ const noEvents: readonly Event[] = [];
  *     a          -        1         1           -        stages of a: 1 from revision 2, absent from revision 4
  */
 export class Timeline {
-  /** The revision of the initial state. */
-  readonly first: number;
+  /** The revision of the empty store. */
+  readonly first = 1;
   readonly #records: RevisionRecord[] = [];
   readonly #stages = new Map<Key, Stage[]>();
   readonly #keys: Key[] = [];
-
-  constructor(initial: History['initial']) {
-    this.first = initial?.revision ?? 1;
-    for (const kv of initial?.kvs ?? []) this.#stagesOf(kv.key).push({ revision: this.first, kv });
-  }
 
   get last(): number {
     return this.first + this.#records.length;

@@ -356,13 +356,6 @@ const operationCases: Readonly<Record<string, Case>> = {
     options: { liveness: { recoveryMax: 100 } },
     ends: { faultsEndedAt: 155, endedAt: 1000 },
   },
-  'an operation hangs long after the faults have ended': {
-    checker: 'Live',
-    says: /not answered within 50/,
-    corrupt: () => {},
-    options: { liveness: { recoveryMax: 10, answerMax: 50 } },
-    ends: { faultsEndedAt: 100, endedAt: 1000 },
-  },
   'history with a gap': {
     checker: 'History',
     says: /revision 5 comes after revision 3/,
@@ -484,12 +477,6 @@ const watchCases: Readonly<Record<string, Case>> = {
     checker: 'Reliable',
     says: /left out: put a=3 at 4/,
     corrupt: (story) => story.watches[0]!.responses.splice(3, 1),
-  },
-  'last events never come': {
-    checker: 'Reliable',
-    says: /left out: put d=8 at 11/,
-    corrupt: (story) => story.watches[0]!.responses.splice(-2, 2),
-    options: { watches: { caughtUp: true } },
   },
   'previous value wrong': {
     checker: 'PrevKV',

@@ -92,16 +92,14 @@ void t.test('Projection counts only the revisions that touched keys of the load'
 });
 
 void t.test('a history from a store with other writers passes the checks once it is projected', (t) => {
-  const { violations, stats } = checkHistory(projected(history));
-  t.strictSame(violations, []);
-  t.equal(stats.byRevision, 'checked');
+  t.strictSame(checkHistory(projected(history)).violations, []);
   t.end();
 });
 
 const wrong: Readonly<Record<string, (history: History) => History>> = {
   'an acknowledged write that is missing from the history': (h) => ({
     ...h,
-    revisions: h.revisions!.slice(0, 2),
+    revisions: h.revisions.slice(0, 2),
     watches: [],
   }),
   'a read of an old value': (h) => ({

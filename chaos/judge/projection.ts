@@ -43,13 +43,11 @@ export class Projection {
       ...history,
       operations: history.operations.map((operation) => this.#operation(operation)),
       ...(history.watches && { watches: history.watches.map((watch) => this.#watch(watch)) }),
-      ...(history.revisions && {
-        revisions: history.revisions.map((record) => ({
-          ...record,
-          revision: this.revision(record.revision),
-          events: record.events.map((event) => this.#event(event)),
-        })),
-      }),
+      revisions: history.revisions.map((record) => ({
+        ...record,
+        revision: this.revision(record.revision),
+        events: record.events.map((event) => this.#event(event)),
+      })),
     };
   }
 

@@ -1,6 +1,5 @@
 import { describeKv } from '../describe.ts';
 import {
-  noLease,
   mayBeApplied,
   type History,
   type LeaseName,
@@ -8,32 +7,24 @@ import {
   type RevisionRecord,
   type Time,
 } from '../history.ts';
+import type { LeaseTimes } from '../lease-times.ts';
 import type { Findings } from '../report.ts';
 import type { Timeline } from '../timeline.ts';
 
 interface Life {
-  /** the number of grants, including those of unknown outcome */
-  grants: number;
   /** the start time of the first call that may have revoked the lease */
   revokedFrom: Time;
   /** the revision in which the lease ended; absent if the lease had no keys */
   end?: RevisionRecord & { readonly time: Time };
 }
 
-function livesOf({ operations, revisions = [] }: History): Map<LeaseName, Life> {
+function livesOf({ operations, revisions }: History): Map<LeaseName, Life> {
   const lives = new Map<LeaseName, Life>();
-  const lifeOf = (lease: LeaseName): Life => lives.getOrInsert(lease, { grants: 0, revokedFrom: Infinity });
-  for (const operation of operations) {
-    const { request, outcome, call } = operation;
-    if (!mayBeApplied(outcome)) continue;
-    if (request.kind === 'lease-grant') {
-      const granted = outcome.status === 'ok' && outcome.response.kind === 'lease-grant' && outcome.response.lease;
-      const lease = granted || request.lease;
-      if (lease !== noLease) lifeOf(lease).grants++;
-    } else if (request.kind === 'lease-revoke') {
-      const life = lifeOf(request.lease);
-      life.revokedFrom = Math.min(life.revokedFrom, call);
-    }
+  const lifeOf = (lease: LeaseName): Life => lives.getOrInsert(lease, { revokedFrom: Infinity });
+  for (const { request, outcome, call } of operations) {
+    if (request.kind !== 'lease-revoke' || !mayBeApplied(outcome)) continue;
+    const life = lifeOf(request.lease);
+    life.revokedFrom = Math.min(life.revokedFrom, call);
   }
   for (const record of revisions) {
     const { leaseEnd, time } = record;
@@ -53,7 +44,7 @@ function livesOf({ operations, revisions = [] }: History): Map<LeaseName, Life> 
  * should have prevented the expiry, or it came second and should have failed. A lease that is gone must have no keys.
  * Keep-alives are not checked if the lease's id was granted twice.
  */
-export function checkLeaseLives(history: History, timeline: Timeline, findings: Findings): void {
+export function checkLeaseLives(history: History, timeline: Timeline, leases: LeaseTimes, findings: Findings): void {
   const lives = livesOf(history);
   for (const operation of history.operations) {
     const { request, outcome } = operation;
@@ -65,11 +56,12 @@ export function checkLeaseLives(history: History, timeline: Timeline, findings: 
       if (left !== undefined) add(`${left} survives lease ${request.lease}, which was revoked`);
     } else if (request.kind === 'lease-keep-alive' && response.kind === 'lease-keep-alive' && response.ttlSeconds > 0) {
       const life = lives.get(request.lease);
-      const text = life?.grants === 1 ? keptAlive(history, operation, response.ttlSeconds, life) : undefined;
+      if (life === undefined || leases.of(request.lease).length !== 1) continue;
+      const text = keptAlive(history, operation, response.ttlSeconds, life);
       if (text !== undefined) add(text);
     }
   }
-  for (const { revision, leaseEnd } of history.revisions ?? []) {
+  for (const { revision, leaseEnd } of history.revisions) {
     const left = leaseEnd === undefined ? undefined : keysOf(timeline, leaseEnd, revision);
     if (left !== undefined)
       findings.add('Lease', `${left} survives the end of lease ${leaseEnd} in revision ${revision}`);

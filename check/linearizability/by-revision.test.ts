@@ -3,7 +3,6 @@ import { seededRandom } from '../../base/random.ts';
 import { checkHistory } from '../index.ts';
 import { EtcdModel, timedOperations } from './etcd-model.ts';
 import { checkLinearizability } from './linearizability.ts';
-import type { History } from '../history.ts';
 import { mutateRandomOperation } from '../testing/corrupt.ts';
 import { randomHistory, type Shape } from '../testing/random-history.ts';
 
@@ -18,13 +17,11 @@ for (const [name, shape] of Object.entries(shapes)) {
     let wrong = 0;
     for (let seed = 1; seed <= 150 && wrong < 3; seed++) {
       const history = randomHistory(seededRandom(seed), { ...shape, watches: 2 });
-      for (const candidate of [history, { ...history, revisions: undefined }] satisfies History[]) {
-        const report = checkHistory(candidate);
-        const verdict = checkLinearizability(new EtcdModel(candidate), timedOperations(candidate)).verdict;
-        if (report.violations.length === 0 && verdict === 'ok') continue;
-        wrong++;
-        t.strictSame([verdict, report.violations], ['ok', []], `seed ${seed}`);
-      }
+      const { violations } = checkHistory(history);
+      const { verdict } = checkLinearizability(new EtcdModel(history), timedOperations(history));
+      if (violations.length === 0 && verdict === 'ok') continue;
+      wrong++;
+      t.strictSame([verdict, violations], ['ok', []], `seed ${seed}`);
     }
     t.equal(wrong, 0);
     t.end();
@@ -41,7 +38,7 @@ for (const [name, shape] of Object.entries(shapes)) {
       const random = seededRandom(seed);
       let history = randomHistory(random, shape);
       // drop the revisions' timestamps, because the linearizability search does not use them
-      history = { ...history, revisions: history.revisions?.map(({ revision, events }) => ({ revision, events })) };
+      history = { ...history, revisions: history.revisions.map(({ revision, events }) => ({ revision, events })) };
       // nor does it use serializable reads
       history = { ...history, operations: history.operations.filter(({ request }) => !('serializable' in request)) };
       for (let n = 1 + random.below(2); n > 0; n--) history = mutateRandomOperation(random, history);

@@ -15,7 +15,7 @@ import { attribute, seenAt } from './attribution.ts';
 import { describeEvents } from '../describe.ts';
 import { eventsDifference, resultDifference } from '../difference.ts';
 import { evaluate } from '../evaluate.ts';
-import { isSerializable, type History, type Operation, type Response, type Result } from '../history.ts';
+import { isSerializable, type Operation, type Response, type Result } from '../history.ts';
 import type { LeaseTimes } from '../lease-times.ts';
 import type { Findings } from '../report.ts';
 import type { Sightings } from '../sightings.ts';
@@ -44,23 +44,6 @@ function placedOperations(operations: readonly Operation[]): Placed[] {
     placed.push({ operation, response: outcome.response, writes: resultWrites(outcome.response) });
   }
   return placed;
-}
-
-/**
- * Derives the revisions from the acknowledged writes.
- * Returns false if there are gaps: only a search can tell which unanswered operations made the missing revisions.
- */
-export function deriveRevisions(timeline: Timeline, history: History): boolean {
-  const writes = placedOperations(history.operations).filter(({ writes }) => writes);
-  writes.sort((a, b) => a.response.revision - b.response.revision);
-  for (const { operation, response } of writes) {
-    if (response.revision <= timeline.last) continue;
-    if (response.revision !== timeline.last + 1) return false;
-    const effect = evaluate(timeline.view(timeline.last), operation.request);
-    if ('error' in effect || effect.events.length === 0) return false;
-    timeline.append({ revision: response.revision, events: effect.events });
-  }
-  return placedOperations(history.operations).every(({ response }) => response.revision <= timeline.last);
 }
 
 export class ByRevision {

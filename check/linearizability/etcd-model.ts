@@ -47,18 +47,6 @@ export class EtcdState implements View {
     this.hash = hashText(`${this.trail}/${this.compactRevision}/${[...this.leases].sort().join()}`);
   }
 
-  static initial(history: Pick<History, 'initial'>): EtcdState {
-    const { revision = 1, kvs = [], compactRevision = -1 } = history.initial ?? {};
-    return new EtcdState({
-      revision,
-      compactRevision,
-      kvs: new Map(kvs.map((kv) => [kv.key, kv])),
-      leases: new Set(kvs.map((kv) => kv.lease).filter((lease) => lease !== noLease)),
-      trail: 0,
-      before: undefined,
-    });
-  }
-
   get(key: Key): Kv | undefined {
     return this.kvs.get(key);
   }
@@ -110,6 +98,15 @@ export class EtcdState implements View {
   }
 }
 
+const emptyStore = new EtcdState({
+  revision: 1,
+  compactRevision: -1,
+  kvs: new Map(),
+  leases: new Set(),
+  trail: 0,
+  before: undefined,
+});
+
 function withoutEvents(
   state: EtcdState,
   request: ModelOperation['request'],
@@ -130,23 +127,18 @@ function withoutEvents(
   }
 }
 
-/**
- * The etcd store as a model for the linearizability search. If the history has `revisions`, each write must also
- * produce the events recorded there.
- */
+/** The etcd store as a model for the linearizability search. Each write must produce the events of `revisions`. */
 export class EtcdModel implements Model<EtcdState, ModelOperation> {
-  readonly #initial: EtcdState;
-  readonly #revisions: ReadonlyMap<number, readonly Event[]> | undefined;
+  readonly #revisions: ReadonlyMap<number, readonly Event[]>;
   readonly #leases: LeaseTimes;
 
-  constructor(history: Pick<History, 'initial' | 'operations' | 'unitsPerSecond' | 'revisions'>) {
-    this.#initial = EtcdState.initial(history);
-    this.#revisions = history.revisions && new Map(history.revisions.map((record) => [record.revision, record.events]));
+  constructor(history: History) {
+    this.#revisions = new Map(history.revisions.map((record) => [record.revision, record.events]));
     this.#leases = new LeaseTimes(history);
   }
 
   init(): EtcdState {
-    return this.#initial;
+    return emptyStore;
   }
 
   step(state: EtcdState, operation: ModelOperation): EtcdState | undefined {
@@ -198,7 +190,7 @@ export class EtcdModel implements Model<EtcdState, ModelOperation> {
   }
 
   #known(state: EtcdState, next: EtcdState, events: readonly Event[]): EtcdState | string {
-    if (this.#revisions === undefined || next.revision === state.revision) return next;
+    if (next.revision === state.revision) return next;
     const truth = this.#revisions.get(next.revision);
     if (truth === undefined) return `there is no revision ${next.revision}`;
     const text = eventsDifference(truth, events);
@@ -224,9 +216,7 @@ export class EtcdModel implements Model<EtcdState, ModelOperation> {
  * Selects the operations for the search. It omits operations that definitely failed, and serializable reads (which may
  * be stale). It adds the expiry of each lease, which may be applied at any time after the lease's TTL ran out.
  */
-export function timedOperations(
-  history: Pick<History, 'operations' | 'unitsPerSecond' | 'initial' | 'revisions' | 'compactedByOthers'>,
-): Timed<ModelOperation>[] {
+export function timedOperations(history: History): Timed<ModelOperation>[] {
   const timed: Timed<ModelOperation>[] = [];
   for (const op of history.operations) {
     const { request, outcome, call } = op;
@@ -237,7 +227,7 @@ export function timedOperations(
     } else timed.push({ op, call, return: op.return ?? Infinity });
   }
   let id = 0;
-  const leaseEnd = (lease: LeaseName, call: number): void => {
+  for (const { lease, endEarliest: call } of new LeaseTimes(history).all()) {
     const op: ModelOperation = {
       id: --id,
       client: -1,
@@ -246,10 +236,8 @@ export function timedOperations(
       outcome: { status: 'unknown' },
     };
     timed.push({ op, call });
-  };
-  for (const { lease, endEarliest } of new LeaseTimes(history).all()) leaseEnd(lease, endEarliest);
-  for (const lease of EtcdState.initial(history).leases) leaseEnd(lease, -Infinity);
-  const last = history.revisions?.at(-1)?.revision;
+  }
+  const last = history.revisions.at(-1)?.revision;
   if (last !== undefined) timed.push({ op: finalRead(last), call: Infinity, return: Infinity });
   return timed;
 }

@@ -35,16 +35,15 @@ export interface Model<S, O> {
 }
 
 export type Verdict<O> =
-  | { readonly verdict: 'ok'; readonly steps: number }
+  | { readonly verdict: 'ok' }
   | {
       readonly verdict: 'violation';
-      readonly steps: number;
       /** The longest valid sequence found. One of the `stuck` operations must come next, but the model allows none. */
       readonly linearized: readonly O[];
       readonly stuck: readonly O[];
     }
   /** The search has reached `stepsMax`. */
-  | { readonly verdict: 'unknown'; readonly steps: number };
+  | { readonly verdict: 'unknown' };
 
 /** `stepsMax` limits the total number of model steps. */
 export function checkLinearizability<S, O>(
@@ -100,7 +99,6 @@ class Search<S, O> {
   readonly #visited = new Set<number>();
   readonly #positions: Positions;
   #left: number;
-  #steps = 0;
 
   constructor(model: Model<S, O>, operations: readonly Timed<O>[], stepsMax: number) {
     this.#model = model;
@@ -136,7 +134,7 @@ class Search<S, O> {
     let stuck: readonly number[] | undefined;
     let entry = this.#first();
     while (this.#known.after !== undefined) {
-      if (this.#left <= 0) return { verdict: 'unknown', steps: this.#steps };
+      if (this.#left <= 0) return { verdict: 'unknown' };
       const next = entry === undefined ? undefined : this.#try(state, entry, linearizedHash);
       if (entry !== undefined && next !== undefined) {
         stack.push({ entry, state });
@@ -159,14 +157,13 @@ class Search<S, O> {
         entry = this.#following(choice.entry);
       }
     }
-    return { verdict: 'ok', steps: this.#steps };
+    return { verdict: 'ok' };
   }
 
   #violation(longest: readonly Choice<S>[], stuck: readonly number[]): Verdict<O> {
     const opOf = (index: number): O => this.#operations[index]!.op;
     return {
       verdict: 'violation',
-      steps: this.#steps,
       linearized: longest.map(({ entry }) => opOf(entry.index)),
       stuck: stuck.map(opOf),
     };
@@ -174,7 +171,6 @@ class Search<S, O> {
 
   #try(state: S, entry: Entry, linearizedHash: number): S | undefined {
     this.#left--;
-    this.#steps++;
     const next = this.#model.step(state, this.#operations[entry.index]!.op);
     if (next === undefined) return undefined;
     const at = this.#model.at?.(next);

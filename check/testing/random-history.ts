@@ -20,10 +20,7 @@ interface Running {
 }
 
 /** Returns a random history of a correct cluster, in which each operation takes effect atomically. */
-export function randomHistory(
-  random: Random,
-  shape: Shape,
-): History & Required<Pick<History, 'revisions' | 'watches'>> {
+export function randomHistory(random: Random, shape: Shape): History & Required<Pick<History, 'watches'>> {
   const run = new RandomRun(random, shape);
   run.go();
   const revisions = run.store.revisions;

@@ -151,8 +151,7 @@ function* prevKv({ watch, delivered, truth }: Watched): Generator<string> {
 function* genuine({ delivered, truth: { timeline, claims } }: Watched): Generator<string> {
   for (const { event, time } of delivered) {
     const revision = event.kv.modRevision;
-    if (revision <= timeline.first) continue; // older than the history
-    if (revision > timeline.last) {
+    if (revision <= timeline.first || revision > timeline.last) {
       yield `event of revision ${revision}, which never existed: ${describeEvent(event)}`;
       continue;
     }
@@ -198,18 +197,7 @@ export const watchChecks: Readonly<Record<string, Check>> = {
   CompactCancel: compactCancel,
 };
 
-export interface WatchOptions {
-  /** True if the run ended with an idle period long enough for all open watches to receive all events. */
-  readonly caughtUp?: boolean;
-}
-
-export function checkWatches(
-  history: History,
-  timeline: Timeline,
-  claims: Claims,
-  findings: Findings,
-  options: WatchOptions = {},
-): void {
+export function checkWatches(history: History, timeline: Timeline, claims: Claims, findings: Findings): void {
   const truth = truthOf(timeline, claims, history);
   const all = new Map((history.watches ?? []).map((watch) => [watch.id, new Watched(watch, truth)]));
   for (const watched of all.values()) {
@@ -220,10 +208,6 @@ export function checkWatches(
     for (const [name, check] of Object.entries(watchChecks)) for (const text of check(watched)) report(name, text);
     const resumed = watch.resumes === undefined ? undefined : all.get(watch.resumes);
     if (resumed !== undefined) for (const text of resumeGap(resumed, watched)) report('Resumable', text);
-    const isOpen = watch.closed === undefined && !watch.responses.some(({ kind }) => kind === 'canceled');
-    if (options.caughtUp !== true || !isOpen || watched.start === undefined) continue;
-    const from = Math.max(watched.lastComplete + 1, watched.start);
-    for (const text of missing(watched, from, timeline.last)) report('Reliable', text);
   }
 }
 

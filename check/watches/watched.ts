@@ -24,12 +24,11 @@ export function truthOf(timeline: Timeline, claims: Claims, history: History): T
   const compacts = history.operations.flatMap(({ request, outcome, call }) =>
     request.kind === 'compact' && mayBeApplied(outcome) ? [{ call, revision: request.revision }] : [],
   );
-  const before = history.initial?.compactRevision ?? -1;
   return {
     timeline,
     claims,
     compactedByOthers: history.compactedByOthers === true,
-    compactedAt: (time) => compacts.reduce((high, c) => (c.call <= time ? Math.max(high, c.revision) : high), before),
+    compactedAt: (time) => compacts.reduce((high, c) => (c.call <= time ? Math.max(high, c.revision) : high), -1),
   };
 }
 
