@@ -63,7 +63,7 @@ export const compile = (expression: string, environment: Environment): Compiled 
   } catch (error) {
     if (error instanceof EvaluationError) return { error: error.message, stage: 'instantiation' };
     if (!(error instanceof RangeError)) throw error;
-    // the stack overflowed, or the syntax tree has more nodes than the type checker allows
+    // the stack overflowed, or the syntax tree or its types are larger than the type checker allows
     return { error: source.display({ offset: noOffset, message: 'expression is too complex' }), stage: 'compilation' };
   }
 };

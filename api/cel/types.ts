@@ -24,11 +24,14 @@ export class CelType {
   readonly kind: TypeKind;
   readonly name: string;
   readonly parameters: readonly CelType[];
+  /** the number of names in the written type: 4 for `map(string, list(int))` */
+  readonly size: number;
 
   constructor(kind: TypeKind, name: string, parameters: readonly CelType[] = []) {
     this.kind = kind;
     this.name = name;
     this.parameters = parameters;
+    this.size = parameters.reduce((sum, { size }) => sum + size, 1);
   }
 
   /** Formats the type as in CEL's error messages. */

@@ -16,7 +16,7 @@ import {
   stringType,
   type CelType,
 } from '../types.ts';
-import { instantiate, mostGeneral, substitute, unify, type Bindings } from './unify.ts';
+import { instantiate, mostGeneral, newBindings, substitute, unify } from './unify.ts';
 import { runtimeType } from '../values.ts';
 
 /** The type checker's results, which the interpreter uses. */
@@ -45,7 +45,7 @@ const nodesMax = 200_000;
 class Checker {
   readonly #env: Environment;
   readonly #issues: Issue[];
-  readonly #bindings: Bindings = new Map();
+  readonly #bindings = newBindings();
   #scopes: ReadonlyMap<string, CelType>[] = [];
   #freshCount = 0;
   #nodeCount = 0;

@@ -10,7 +10,21 @@ import { CelType, dynType, isDyn, isDynOrError, paramType } from '../types.ts';
 export interface Bindings {
   get(name: string): CelType | undefined;
   set(name: string, type: CelType): void;
+  /** counts a visit to one part of a type; throws RangeError if the expression has needed too many */
+  readonly visit: () => void;
 }
+
+/** Each `.map(a, {a: a})` doubles a type, so a short expression could exhaust the memory without these limits. */
+const typeSizeMax = 1000;
+const visitsMax = 3_000_000;
+
+export const newBindings = (): Bindings => {
+  let visits = 0;
+  const visit = (): void => {
+    if (++visits > visitsMax) throw new RangeError('too many types');
+  };
+  return Object.assign(new Map<string, CelType>(), { visit });
+};
 
 const nullable: ReadonlySet<string> = new Set(['opaque', 'struct', 'duration', 'timestamp']);
 
@@ -27,6 +41,7 @@ export const mostGeneral = (a: CelType, b: CelType): CelType => (isEqualOrLessSp
 
 /** True if binding the parameter to the type creates no cycle. */
 const occursNotIn = (bindings: Bindings, param: CelType, within: CelType): boolean => {
+  bindings.visit();
   if (param.equals(within)) return false;
   if (within.kind === 'param') {
     const bound = bindings.get(within.name);
@@ -51,6 +66,7 @@ const bind = (bindings: Bindings, type: CelType, param: CelType): { valid: boole
 };
 
 const assign = (bindings: Bindings, a: CelType, b: CelType): boolean => {
+  bindings.visit();
   if (b.kind === 'param') {
     const { valid, bound } = bind(bindings, a, b);
     if (valid) return true;
@@ -72,6 +88,7 @@ export const unify = (bindings: Bindings, from: readonly CelType[], to: readonly
   const trial: Bindings = {
     get: (name) => added.get(name) ?? bindings.get(name),
     set: (name, type) => added.set(name, type),
+    visit: bindings.visit,
   };
   if (from.length !== to.length || !from.every((type, index) => assign(trial, type, to[index]!))) return false;
   for (const [name, type] of added) bindings.set(name, type);
@@ -80,6 +97,7 @@ export const unify = (bindings: Bindings, from: readonly CelType[], to: readonly
 
 /** Replaces type parameters by their bindings. With `freeIsDyn`, unbound ones become `dyn`. */
 export const substitute = (bindings: Bindings, type: CelType, freeIsDyn: boolean): CelType => {
+  bindings.visit();
   if (type.kind === 'param') {
     const bound = bindings.get(type.name);
     if (bound !== undefined) return substitute(bindings, bound, freeIsDyn);
@@ -87,12 +105,15 @@ export const substitute = (bindings: Bindings, type: CelType, freeIsDyn: boolean
   }
   if (type.parameters.length === 0) return type;
   const parameters = type.parameters.map((inner) => substitute(bindings, inner, freeIsDyn));
-  return new CelType(type.kind, type.name, parameters);
+  const isSame = parameters.every((inner, index) => inner === type.parameters[index]);
+  const result = isSame ? type : new CelType(type.kind, type.name, parameters);
+  if (result.size > typeSizeMax) throw new RangeError('type is too large');
+  return result;
 };
 
 /** Gives the type parameters of a signature fresh names, so that different calls do not share their bindings. */
 export const instantiate = (types: readonly CelType[], fresh: () => string): CelType[] => {
-  const names: Bindings = new Map();
+  const names = new Map<string, CelType>();
   const rename = (type: CelType): CelType => {
     if (type.kind === 'param') {
       const known = names.get(type.name) ?? paramType(fresh());
