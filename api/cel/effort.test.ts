@@ -81,3 +81,37 @@ void t.test('doubling a list ends at a size limit', async (t) => {
   t.equal(doubled(20), 2 ** 21);
   t.equal(doubled(40), 'list size exceeds maximum allowed (10000000)');
 });
+
+const tooMuchWork = 'operation cancelled: actual cost limit exceeded';
+
+void t.test('steps that cost nothing end at the work limit', async (t) => {
+  const filtered = (size: number, filter: string): unknown =>
+    run(`[lists.range(${size})].all(l, l.all(a, l.filter(b, ${filter}) == []))`).result;
+  t.equal(filtered(200, 'false'), true);
+  t.equal(filtered(2500, 'false'), tooMuchWork);
+  t.equal(filtered(200, `${'false && b == a || '.repeat(100)}false`), tooMuchWork);
+});
+
+void t.test('a call with several possible overloads costs one unit, unless Kubernetes prices it by name', async (t) => {
+  const object = { text: 'a'.repeat(1000), list: numbers };
+  const costs = {
+    '0 in object.list': 3,
+    'object.text + object.text': 5,
+    'object.text < object.text': 5,
+    'size(bytes(object.text))': 4,
+    'object.list.sort()': 3,
+    'object.text + "a"': 103,
+    'object.list.max()': 202,
+  };
+  for (const [expression, cost] of Object.entries(costs)) t.equal(run(expression, object).cost, cost, expression);
+});
+
+void t.test('a call with several possible overloads counts against the work limit', async (t) => {
+  const texts = (length: number): string[] => Array.from({ length }, (_, i) => `10.0.${i}`);
+  const subset = 'object.a.all(x, x in object.b)';
+  t.equal(run(subset, { a: texts(1000), b: texts(1000) }).result, true);
+  t.equal(run(subset, { a: texts(100), b: texts(100_000) }).result, tooMuchWork);
+  t.equal(run('object.a.sort()[0] + object.a.sortBy(x, x)[1]', { a: texts(5000) }).result, '10.0.010.0.1');
+  t.equal(run('object.a.sort()', { a: numbers.map(() => 'a'.repeat(50_000)) }).result, tooMuchWork);
+  t.equal(run(`[object.a]${'.map(a, dyn(a + a))'.repeat(40)}`, { a: 'a' }).result, tooMuchWork);
+});

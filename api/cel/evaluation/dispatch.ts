@@ -1,5 +1,6 @@
 import type { Overload } from '../environment.ts';
 import { EvaluationError } from '../errors.ts';
+import { sorting } from '../libraries/costs.ts';
 import type { Frame } from './frame.ts';
 import type { Step } from './plan.ts';
 import type { CelType } from '../types.ts';
@@ -42,6 +43,14 @@ const argumentsOf = (operands: readonly Step[], frame: Frame): CelValue[] => {
   }
 };
 
+const sorts: ReadonlySet<string> = new Set(['sort', '@sortByAssociatedKeys']);
+
+/**
+ * cel-go finds the cost of these functions by overload, whereas Kubernetes finds that of its own by name. So a call
+ * costs one unit if `dyn` arguments leave several overloads possible.
+ */
+const pricedByOverload = sorts.union(new Set('@in _+_ _<_ _<=_ _>_ _>=_ bytes string'.split(' ')));
+
 /**
  * Compiles a function call into a step, which runs the first of `overloads` that matches the arguments' runtime types.
  * It charges the cost before the call, unless the cost depends on the result. So an operation that would exceed the
@@ -49,11 +58,17 @@ const argumentsOf = (operands: readonly Step[], frame: Frame): CelValue[] => {
  */
 export const planCall = (name: string, overloads: readonly Overload[], operands: readonly Step[]): Step => {
   const isAmbiguous = overloads.length > 1;
+  const costsOne = isAmbiguous && pricedByOverload.has(name);
   return (frame) => {
     const args = argumentsOf(operands, frame);
     const overload = overloads.find((one) => one.args.every((type, index) => matches(args[index]!, type, isAmbiguous)));
     if (overload === undefined) throw noOverload(name, args);
     const { cost, run } = overload;
+    if (costsOne && cost !== undefined) {
+      frame.spend(1);
+      frame.work((sorts.has(name) ? sorting : cost)(args, null));
+      return run(...args);
+    }
     const needsResult = cost !== undefined && cost.length > 1;
     if (!needsResult) frame.spend(cost === undefined ? 1 : cost(args, null));
     const result = run(...args);

@@ -11,6 +11,9 @@ interface Remembered {
   readonly slotWrites: number;
 }
 
+/** The limit for work that CEL's cost leaves out, such as the iterations of `list.filter(x, false)`. */
+const workMax = 5_000_000;
+
 /** The state of one evaluation. */
 export class Frame {
   cost = 0;
@@ -21,6 +24,7 @@ export class Frame {
   readonly remembered = new Map<object, Remembered>();
   readonly variables: Variables;
   readonly #limit: number;
+  #work = 0;
 
   constructor(variables: Variables, limit: number) {
     this.variables = variables;
@@ -35,5 +39,11 @@ export class Frame {
   spend(cost: number): void {
     this.cost += cost;
     if (this.cost > this.#limit) throw new CostExceeded();
+  }
+
+  /** Counts steps apart from `cost`, which must equal that of Kubernetes. */
+  work(steps: number): void {
+    this.#work += steps;
+    if (this.#work > workMax) throw new CostExceeded();
   }
 }

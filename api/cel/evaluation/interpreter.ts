@@ -273,6 +273,7 @@ class Planner {
       const source = range(frame);
       frame.write(accu, attempt(init, frame));
       for (const [key, value] of elementsOf(source, pairs)) {
+        frame.work(1);
         frame.write(first, key);
         frame.write(second, value);
         if (condition(frame) === false) break;
@@ -289,6 +290,7 @@ class Planner {
 const logical =
   (left: Step, right: Step, deciding: boolean): Step =>
   (frame) => {
+    frame.work(1);
     const first = attempt(left, frame);
     if (first === deciding) return deciding;
     const second = attempt(right, frame);

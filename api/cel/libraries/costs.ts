@@ -48,6 +48,12 @@ export const newList = (elementCount: number): number => Math.floor(elementCount
 
 export const resultList: CallCost = (_args, result) => newList(sizeOf(result));
 
+/** The work of sorting by the keys in the last argument, which is less than its cost. */
+export const sorting: CallCost = (args) => {
+  const keys = args.at(-1) as CelList;
+  return keys.values().reduce((sum, key) => sum + 1 + traversalOf(key), 0) * Math.log2(keys.size + 1);
+};
+
 /** The cost of comparing all elements with each other. */
 export const comparisons = (value: CelValue): number => {
   const { size } = value as CelList;
