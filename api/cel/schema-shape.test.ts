@@ -1,8 +1,9 @@
 import t from 'tap';
 import { seededRandom } from '../../base/random.ts';
+import { deepEqual } from '../meta/deep-equal.ts';
 import { integerValue } from '../meta/large-integer.ts';
 import { fromJson } from './json-values.ts';
-import type { CelList } from './values.ts';
+import type { CelList, CelValue } from './values.ts';
 import { celEqual } from './libraries/equality.ts';
 import { valueOf } from './schema-values.ts';
 import { hasShape, shapeOf, type SchemaNode } from './schema-shape.ts';
@@ -98,5 +99,35 @@ void t.test('sets, map lists and their unions are equal exactly when they have t
     );
     t.equal(JSON.stringify(wrong), undefined, title);
   }
+  t.end();
+});
+
+void t.test('objects are equal exactly when their declared fields are, even those that CEL cannot read', (t) => {
+  const random = seededRandom(1);
+  const raw = { 'x-kubernetes-preserve-unknown-fields': true };
+  const text = { type: 'string', nullable: true };
+  const properties = { ref: text, '2fa': text, inline: raw, values: { type: 'object', additionalProperties: raw } };
+  const shape = shapeOf({ type: 'object', properties, ...raw }, 'a')!;
+  const choices = { ref: ['x', null], '2fa': ['x', null], inline: [{ a: 1 }, 2], values: [{ a: 1 }, { b: 1 }] };
+  const someFields = (): object =>
+    Object.fromEntries(
+      Object.entries(choices).flatMap(([name, values]) =>
+        random.below(3) === 0 ? [[name, values[random.below(2)]]] : [],
+      ),
+    );
+  // unknown fields give all objects the same size
+  const padded = (fields: object): CelValue => {
+    const padding = Array.from({ length: 4 - Object.keys(fields).length }, (_, i) => [`unknown${i}`, 0]);
+    return valueOf(shape, { ...fields, ...Object.fromEntries(padding) });
+  };
+  const wrong = Array.from({ length: 2000 }, () => [someFields(), someFields()] as const).find(
+    ([a, b]) =>
+      celEqual(padded(a), padded(b)) !== deepEqual(a, b) || celEqual(padded(b), padded(a)) !== deepEqual(a, b),
+  );
+  t.equal(JSON.stringify(wrong), undefined);
+  t.ok(
+    celEqual(valueOf(shape, { a: 1 }), valueOf(shape, { b: 1 })),
+    'as in Kubernetes, unknown fields may differ in name',
+  );
   t.end();
 });

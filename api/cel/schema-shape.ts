@@ -91,6 +91,8 @@ export interface ObjectShape extends Sized {
   readonly kind: 'object';
   /** fields by their escaped names */
   readonly fields: ReadonlyMap<string, ShapeField>;
+  /** the JSON names of all properties, including those that CEL cannot read */
+  readonly declared: readonly string[];
 }
 /** Finds a field by its escaped name. Reserved words also work without escaping: `self.namespace`. */
 export const fieldNamed = ({ fields }: ObjectShape, name: string): ShapeField | undefined =>
@@ -165,7 +167,8 @@ const objectShape = (node: SchemaNode, name: string): Shape => {
     if (required && child.default === undefined) sizeMin += property.length + shape.sizeMin + 4;
   }
   const nullable = node.nullable ?? false;
-  return { kind: 'object', type: structType(name), nullable, fields, sizeMax: 0, sizeMin };
+  const declared = Object.keys(node.properties ?? {});
+  return { kind: 'object', type: structType(name), nullable, fields, declared, sizeMax: 0, sizeMin };
 };
 
 const mapShape = (node: SchemaNode, values: SchemaNode, name: string): Shape | undefined => {

@@ -186,12 +186,13 @@ class SchemaObject extends CelMap {
       if (Object.hasOwn(this.json, name) && this.json[name] !== null) yield escaped;
     }
   }
-  /** Compares the fields that `keys` omits: nulls, and fields outside of the schema if both objects have them. */
+  /** Compares the fields that `keys` omits: nulls, unreadable fields, and unknown fields if both objects have them. */
   override restEquals(other: CelMap): boolean {
     if (!(other instanceof SchemaObject)) return !Object.values(this.json).includes(null);
     const known = new Set(Array.from(this.#shape.fields.values(), ({ name }) => name));
-    for (const name of known) if (this.json[name] === null && other.json[name] !== null) return false;
-    const shared = Object.keys(this.json).filter((name) => !known.has(name) && Object.hasOwn(other.json, name));
-    return shared.every((name) => deepEqual(this.json[name], other.json[name]));
+    const isShared = (name: string): boolean => Object.hasOwn(this.json, name) === Object.hasOwn(other.json, name);
+    if (!this.#shape.declared.every(isShared)) return false;
+    const rest = Object.keys(this.json).filter((name) => !known.has(name) || this.json[name] === null);
+    return rest.filter(isShared).every((name) => deepEqual(this.json[name], other.json[name]));
   }
 }
