@@ -5,7 +5,7 @@ import { kubernetesEnvironment } from './kubernetes-environment.ts';
 import { authorizerType, resourceCheckType } from './libraries/authorizer.ts';
 import { patchFunctions, patchStructs } from './patch-types.ts';
 import { shapeOf, structsOf, type SchemaNode } from './schema-shape.ts';
-import { dynType, parseType, structType, type CelType } from './types.ts';
+import { CelType, dynType, parseType, structType } from './types.ts';
 
 const structs: Readonly<Record<string, Readonly<Record<string, CelType>>>> = {
   'kubernetes.GroupVersionKind': {
@@ -110,7 +110,11 @@ export interface EnvironmentOptions {
 
 const variablesName = 'kubernetes.variables';
 
-export const environmentOf = ({ params, authorizer, patches, variables }: EnvironmentOptions): Environment => {
+/** For each environment with `VariableTypes`, the same environment with their erased types. */
+const erasedEnvironments = new WeakMap<Environment, Environment>();
+
+export const environmentOf = (options: EnvironmentOptions): Environment => {
+  const { params, authorizer, patches, variables } = options;
   let env = conditionEnvironment;
   if (params) env = env.withVariables({ params: dynType });
   if (authorizer) env = env.withVariables(authorizerVariables);
@@ -120,6 +124,9 @@ export const environmentOf = ({ params, authorizer, patches, variables }: Enviro
     env = env
       .withStructs((name) => (name === variablesName ? { type, field: (field) => variables.get(field) } : undefined))
       .withVariables({ variables: type });
+  }
+  if (variables instanceof VariableTypes) {
+    erasedEnvironments.set(env, environmentOf({ ...options, variables: variables.erased }));
   }
   return env;
 };
@@ -132,8 +139,7 @@ export interface Expression {
   readonly error: string;
 }
 
-/** Compiles an expression whose type must be one of `results`. */
-export const compileExpression = (expression: string, env: Environment, results: readonly CelType[]): Expression => {
+const compileIn = (expression: string, env: Environment, results: readonly CelType[]): Expression => {
   const compiled = compile(expression, env);
   if ('error' in compiled) return { text: expression, program: undefined, error: refusalText(compiled) };
   const fits = results.some((type) => type.kind === 'dyn' || compiled.type.equals(type));
@@ -143,3 +149,34 @@ export const compileExpression = (expression: string, env: Environment, results:
   const error = `must evaluate to ${wanted} but got ${compiled.type.toString()}`;
   return { text: expression, program: undefined, error };
 };
+
+/** Compiles an expression whose type must be one of `results`, with the exact or else the erased types of variables. */
+export const compileExpression = (expression: string, env: Environment, results: readonly CelType[]): Expression => {
+  const exact = compileIn(expression, env, results);
+  const erased = erasedEnvironments.get(env);
+  return exact.error === '' || erased === undefined ? exact : compileIn(expression, erased, results);
+};
+
+const erase = (type: CelType): CelType => {
+  if (type.kind === 'opaque' || type.kind === 'struct' || type.kind === 'type') return dynType;
+  return new CelType(type.kind, type.name, type.parameters.map(erase));
+};
+
+/**
+ * The exact types of a policy's variables. Kubernetes erases all types but scalars, lists and maps to `dyn`. Neither
+ * choice accepts all that the other does: for a quantity `q`, `[variables.q, object.x]` needs the erased type, and
+ * `[variables.q, quantity('1')]` the exact one.
+ */
+export class VariableTypes extends Map<string, CelType> {
+  readonly erased = new Map<string, CelType>();
+
+  /** Compiles a variable, which can use the previous ones, and adds its type. */
+  declare(name: string, expression: string, params: boolean): Expression {
+    const compileWith = (variables: ReadonlyMap<string, CelType>): Expression =>
+      compileExpression(expression, environmentOf({ params, authorizer: true, variables }), [dynType]);
+    const compiled = compileWith(this);
+    this.erased.set(name, erase(compileWith(this.erased).program?.type ?? dynType));
+    this.set(name, compiled.program?.type ?? dynType);
+    return compiled;
+  }
+}

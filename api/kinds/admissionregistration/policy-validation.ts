@@ -1,6 +1,5 @@
-import { compileExpression, environmentOf } from '../../cel/admission-environment.ts';
+import { VariableTypes } from '../../cel/admission-environment.ts';
 import { isReserved } from '../../cel/escaping.ts';
-import { dynType, type CelType } from '../../cel/types.ts';
 import { deepEqual } from '../../meta/deep-equal.ts';
 import { invalid, required, type FieldError } from '../../meta/field-error.ts';
 import { isDns1035Label, isDns1123Subdomain, nameIsDnsSubdomain } from '../../meta/names.ts';
@@ -51,8 +50,8 @@ export const validateVariables = (
   variables: readonly Variable[] | undefined,
   params: boolean,
   path: string,
-): { readonly errors: FieldError[]; readonly types: ReadonlyMap<string, CelType> } => {
-  const types = new Map<string, CelType>();
+): { readonly errors: FieldError[]; readonly types: VariableTypes } => {
+  const types = new VariableTypes();
   const errors = each(variables, path, ({ name, expression }, at) => {
     const own: FieldError[] = [];
     if (blank(name)) own.push(required(`${at}.name`, 'name is not specified'));
@@ -60,10 +59,8 @@ export const validateVariables = (
       own.push(invalid(`${at}.name`, name, 'must be a valid CEL identifier'));
     }
     if (blank(expression)) return [...own, required(`${at}.expression`, 'expression is not specified')];
-    const env = environmentOf({ params, authorizer: true, variables: types });
-    const compiled = compileExpression(expression, env, [dynType]);
-    types.set(name, compiled.program?.type ?? dynType);
-    if (compiled.error !== '') own.push(invalid(`${at}.expression`, expression, compiled.error));
+    const { error } = types.declare(name, expression, params);
+    if (error !== '') own.push(invalid(`${at}.expression`, expression, error));
     return own;
   });
   return { errors, types };

@@ -1,12 +1,11 @@
 import { newNotFound } from '../../../api/meta/status.ts';
 import type { CelValue } from '../../../api/cel/values.ts';
 import { fromJson } from '../../../api/cel/json-values.ts';
-import { dynType, type CelType } from '../../../api/cel/types.ts';
 import type { Variable } from '../../../api/types/admissionregistration-v1.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import type { ObjectStore } from '../../objects/object-store.ts';
 import type { ResourceEntry } from '../../registry/resource-entry.ts';
-import { compileExpression, environmentOf, type Expression } from '../../../api/cel/admission-environment.ts';
+import { VariableTypes, type Expression } from '../../../api/cel/admission-environment.ts';
 import type { Budget } from '../expression-budget.ts';
 import type { AdmissionRequest } from '../../objects/admission-plugin.ts';
 import { Activation, type Authorization, PolicyVariables, type Subject } from '../evaluation.ts';
@@ -16,15 +15,10 @@ import { inVersion, isNamespaceObject } from '../matching.ts';
 export const compileVariables = (
   variables: readonly Variable[] | undefined,
   params: boolean,
-): { readonly expressions: ReadonlyMap<string, Expression>; readonly types: ReadonlyMap<string, CelType> } => {
+): { readonly expressions: ReadonlyMap<string, Expression>; readonly types: VariableTypes } => {
   const expressions = new Map<string, Expression>();
-  const types = new Map<string, CelType>();
-  for (const { name, expression } of variables ?? []) {
-    const env = environmentOf({ params, authorizer: true, variables: types });
-    const compiled = compileExpression(expression, env, [dynType]);
-    expressions.set(name, compiled);
-    types.set(name, compiled.program?.type ?? dynType);
-  }
+  const types = new VariableTypes();
+  for (const { name, expression } of variables ?? []) expressions.set(name, types.declare(name, expression, params));
   return { expressions, types };
 };
 
