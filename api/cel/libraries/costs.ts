@@ -51,7 +51,7 @@ export const resultList: CallCost = (_args, result) => newList(sizeOf(result));
 /** The work of sorting by the keys in the last argument, which is less than its cost. */
 export const sorting: CallCost = (args) => {
   const keys = args.at(-1) as CelList;
-  return keys.values().reduce((sum, key) => sum + 1 + traversalOf(key), 0) * Math.log2(keys.size + 1);
+  return keys.values().reduce<number>((sum, key) => sum + 1 + traversalOf(key), 0) * Math.log2(keys.size + 1);
 };
 
 /** The cost of comparing all elements with each other. */
