@@ -100,7 +100,7 @@ function writeTo({ fd }: FileHandle, bytes: Uint8Array, position: number): Promi
 const syncsWrites = process.platform === 'linux';
 
 async function openFile(file: string, flags: 'r' | 'r+' | 'w'): Promise<SystemFile> {
-  const handle = await open(file, flags);
+  const handle = await open(file, flags, 0o600);
   if (flags === 'r' || !syncsWrites) return new SystemFile(handle, undefined);
   try {
     return new SystemFile(handle, await open(file, constants.O_WRONLY | constants.O_DSYNC));

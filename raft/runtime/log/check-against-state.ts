@@ -1,6 +1,6 @@
-import { join } from 'node:path';
 import type { LogIndex } from '../../core/types.ts';
 import { CorruptFileError } from '../disk/disk-error.ts';
+import { checkHasApplied, type LogEnd } from '../wal/open-wal.ts';
 import type { SnapshotMark } from '../wal/payload.ts';
 import type { SnapshotStore } from './snapshot-store.ts';
 
@@ -8,8 +8,7 @@ import type { SnapshotStore } from './snapshot-store.ts';
 export interface LogExtent {
   readonly mark: SnapshotMark;
   readonly lastIndex: LogIndex;
-  /** the size of the log's files */
-  readonly bytes: number;
+  readonly end: LogEnd;
 }
 
 /** True if the log continues from a snapshot that a state machine at `appliedIndex` has not restored yet. */
@@ -23,14 +22,8 @@ export async function checkAgainstState(
   applied: LogIndex,
   snapshots: SnapshotStore,
 ): Promise<void> {
-  const { mark, lastIndex, bytes } = log;
-  if (applied > lastIndex) {
-    throw new CorruptFileError(
-      join(dataDir, 'wal'),
-      bytes,
-      `the log ends at entry ${lastIndex}, but the state machine has applied ${applied}: the log was truncated or lost`,
-    );
-  }
+  const { mark, lastIndex, end } = log;
+  checkHasApplied(end, lastIndex, applied);
   if (isBehindSnapshot(log, applied) && !(await snapshots.indexes()).includes(mark.index)) {
     throw new CorruptFileError(
       dataDir,

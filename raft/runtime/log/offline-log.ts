@@ -87,21 +87,10 @@ async function lastWritten(dataDir: string): Promise<number> {
  */
 export async function readOfflineLog(dataDir: string, metadata: WalMetadata, log: Log): Promise<OfflineLog> {
   const writtenAtMs = await lastWritten(dataDir);
-  const { wal, state } = await openWal(options(dataDir, metadata, log, readOnlyDisk));
+  const { wal, state, end } = await openWal(options(dataDir, metadata, log, readOnlyDisk));
   await wal.abandon();
-  const { hardState, mark, entries } = state;
-  const last = entries.at(-1) ?? mark.logStart;
-  const { index: lastIndex, term: lastTerm } = last;
-  return {
-    hardState,
-    mark,
-    entries,
-    lastIndex,
-    lastTerm,
-    bytes: wal.bytes,
-    confState: confStateAt(state),
-    writtenAtMs,
-  };
+  const lastTerm = (state.entries.at(-1) ?? state.mark.logStart).term;
+  return { ...state, end, lastTerm, confState: confStateAt(state), writtenAtMs };
 }
 
 /** Throws CorruptFileError if a member that has applied the entries up to `applied` would refuse to start. */

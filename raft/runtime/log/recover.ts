@@ -50,10 +50,11 @@ export async function recover(
   const fsync = options.unsafeNoFsync !== true;
   const metadata = { nodeId: options.id, clusterId: options.clusterId };
   const dir = join(options.dataDir, 'wal');
-  const { wal, state, created } = await openWal({
+  const { wal, state, end, created } = await openWal({
     dir,
     metadata,
     initial: initialLog(options),
+    applied: options.stateMachine.durableIndex,
     fsync,
     diskFault: faults.diskFault,
     faultPoint: faults.faultPoint,
@@ -63,12 +64,11 @@ export async function recover(
   });
   try {
     const snapshots = await SnapshotStore.open(join(options.dataDir, 'snap'), fsync, log, platform.disk);
-    const lastIndex = state.entries.at(-1)?.index ?? state.mark.logStart.index;
-    const extent = { mark: state.mark, lastIndex, bytes: wal.bytes };
-    await checkAgainstState(options.dataDir, extent, options.stateMachine.durableIndex, snapshots);
+    await checkAgainstState(options.dataDir, { ...state, end }, options.stateMachine.durableIndex, snapshots);
     const applied = await restoreStateMachine(options, state, snapshots, log);
     await snapshots.prune(options.stateMachine.durableIndex);
-    const fields = { created, logStart: state.mark.logStart.index, lastIndex, applied, commit: state.hardState.commit };
+    const { mark, lastIndex, hardState } = state;
+    const fields = { created, logStart: mark.logStart.index, lastIndex, applied, commit: hardState.commit };
     log.info(fields, created ? 'created a new log' : 'read the log');
     return { wal, state, snapshots, applied, appliedChanges: changesBetween(state, applied) };
   } catch (error) {

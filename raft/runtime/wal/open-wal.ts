@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import { systemClock, type Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { systemRandom, type Random } from '../../../base/random.ts';
-import type { HardState } from '../../core/types.ts';
+import type { HardState, LogIndex } from '../../core/types.ts';
 import { CorruptFileError, WrongDataDirError, withDiskError } from '../disk/disk-error.ts';
 import { systemDisk, type Disk, type DiskFile } from '../disk/disk.ts';
 import type { ReachFaultPoint } from '../fault-point.ts';
@@ -11,13 +11,15 @@ import { decodeSegmentHeader, walFormatVersion, type SegmentHeader } from './rec
 import { WalReplay, type WalState } from './replay.ts';
 import { listSegments, syncDir, type SegmentName } from './segment-files.ts';
 import { faultText, scanSegment } from './segment-scan.ts';
-import { createSegment, defaultSegmentBytes, Wal, type DiskFault, type WalOptions } from './wal.ts';
+import { createSegment, defaultSegmentBytes, Wal, type DiskFault, type Segment, type WalOptions } from './wal.ts';
 
 export interface OpenWalOptions {
   readonly dir: string;
   readonly metadata: WalMetadata;
   /** the initial state, used if a new log is created */
   readonly initial: { readonly mark: SnapshotMark; readonly hardState: HardState };
+  /** the last entry that the state machine has stored. A log that ends before it is refused, and left as it is */
+  readonly applied?: LogIndex;
   readonly fsync: boolean;
   readonly segmentBytes?: number;
   readonly diskFault?: DiskFault;
@@ -35,33 +37,50 @@ function writerOptions(options: OpenWalOptions): WalOptions {
   return { dir, fsync, segmentBytes, diskFault, faultPoint, disk, clock, random };
 }
 
+/** Where the last record of a log ends. */
+export interface LogEnd {
+  readonly file: string;
+  readonly offset: number;
+}
+
 export interface OpenedWal {
   readonly wal: Wal;
   readonly state: WalState;
+  readonly end: LogEnd;
   readonly created: boolean;
+}
+
+/** Throws CorruptFileError if the log lacks entries that the state machine has applied. */
+export function checkHasApplied({ file, offset }: LogEnd, lastIndex: LogIndex, applied: LogIndex): void {
+  if (applied <= lastIndex) return;
+  const what = `the log ends at entry ${lastIndex}, but the state machine has applied ${applied}`;
+  throw new CorruptFileError(file, offset, `${what}: the log was truncated or lost`);
 }
 
 /** Opens the log or makes a new one; throws CorruptFileError, WrongDataDirError or DiskError. */
 export async function openWal(options: OpenWalOptions): Promise<OpenedWal> {
-  const { dir, fsync, disk = systemDisk } = options;
+  const { dir, fsync, initial, applied = 0, disk = systemDisk } = options;
   const segments = await withDiskError('opening', dir, async () => {
     await disk.mkdir(dir);
     return listSegments(disk, dir);
   });
-  if (segments.length === 0) {
-    if (fsync) await syncDir(disk, dirname(dir));
-    return createWal(options);
+  if (segments.length > 0) return readWal(options, disk, segments);
+  if (applied > initial.mark.index) {
+    const what = `it has no log, but the state machine has applied ${applied}: the log was lost, or its disk is not mounted`;
+    throw new CorruptFileError(dir, 0, what);
   }
-  return readWal(options, disk, segments);
+  if (fsync) await syncDir(disk, dirname(dir));
+  return createWal(options);
 }
 
 async function createWal(options: OpenWalOptions): Promise<OpenedWal> {
   const { metadata, initial } = options;
   const walOptions = writerOptions(options);
   const head = { metadata, mark: initial.mark, hardState: initial.hardState, lastIndex: initial.mark.index };
-  const { segment, handle, salt, size } = await createSegment(walOptions, head, 1);
-  const wal = new Wal(walOptions, head, [segment], { handle, salt, size, olderBytes: 0 });
-  return { wal, state: { mark: initial.mark, hardState: initial.hardState, entries: [] }, created: true };
+  const { segment, handle, salt } = await createSegment(walOptions, head, 1);
+  const wal = new Wal(walOptions, head, [segment], { handle, salt });
+  const state = { ...initial, entries: [], lastIndex: head.lastIndex };
+  return { wal, state, end: { file: segment.file, offset: segment.size }, created: true };
 }
 
 function checkedHeader(segment: SegmentName, bytes: Buffer): SegmentHeader {
@@ -79,41 +98,40 @@ function checkedHeader(segment: SegmentName, bytes: Buffer): SegmentHeader {
   return header;
 }
 
-async function readWal(options: OpenWalOptions, disk: Disk, segments: SegmentName[]): Promise<OpenedWal> {
-  const oldest = segments[0]!;
+/** Reads all segments. Repairs a torn write at the end, but only if the rest is a usable log. */
+async function readWal(options: OpenWalOptions, disk: Disk, names: SegmentName[]): Promise<OpenedWal> {
+  const oldest = names[0]!;
   const replay = new WalReplay(options.metadata, oldest.firstIndex);
-  const sizes = new Map<string, number>();
-  let salt = 0;
-  let size = 0;
-  let unsynced: Buffer = Buffer.alloc(0);
-  for (const [i, segment] of segments.entries()) {
-    const expected = oldest.sequence + i;
-    if (segment.sequence !== expected) {
-      throw new CorruptFileError(segment.file, 0, `the segment before it, number ${expected}, is missing`);
+  const segments: Segment[] = [];
+  const read = async (name: SegmentName, isLast: boolean) => {
+    const { file } = name;
+    const expected = oldest.sequence + segments.length;
+    if (name.sequence !== expected) {
+      throw new CorruptFileError(file, 0, `the segment before it, number ${expected}, is missing`);
     }
-    const bytes = await withDiskError('read', segment.file, () => disk.readFile(segment.file));
-    ({ salt } = checkedHeader(segment, bytes));
-    const isLast = i === segments.length - 1;
+    const bytes = await withDiskError('read', file, () => disk.readFile(file));
+    const { salt } = checkedHeader(name, bytes);
     let unsyncedFrom = 0;
-    const scan = scanSegment(segment.file, bytes, salt, isLast, (record) => {
+    const { end, fault } = scanSegment(file, bytes, salt, isLast, (record) => {
       ({ unsyncedFrom } = record);
-      return replay.take(record, segment.file);
+      return replay.take(record, file);
     });
-    unsynced = bytes.subarray(unsyncedFrom, scan.end);
-    if (scan.end < bytes.length) await truncateTail(disk, segment.file, scan.end);
-    if (scan.fault !== undefined) {
-      const fields = { file: segment.file, offset: scan.end, droppedBytes: bytes.length - scan.end };
-      options.log.warn(
-        fields,
-        `repaired the log: ${faultText[scan.fault]} at the end of the log, probably after a crash; removed that part`,
-      );
-    }
-    size = scan.end;
-    sizes.set(segment.file, size);
-  }
+    segments.push({ ...name, size: end });
+    const unsynced = bytes.subarray(unsyncedFrom, end);
+    return { end: { file, offset: end }, salt, fault, unsynced, droppedBytes: bytes.length - end };
+  };
+  for (const name of names.slice(0, -1)) await read(name, false);
+  const { end, salt, fault, unsynced, droppedBytes } = await read(names.at(-1)!, true);
   const state = replay.finish(oldest.file);
-  const wal = await reopen(options, disk, segments, state, sizes, { salt, size, unsynced });
-  return { wal, state, created: false };
+  checkHasApplied(end, state.lastIndex, options.applied ?? 0);
+  if (droppedBytes > 0) await truncateTail(disk, end.file, end.offset);
+  if (fault !== undefined) {
+    options.log.warn(
+      { ...end, droppedBytes },
+      `repaired the log: ${faultText[fault]} at the end of the log, probably after a crash; removed that part`,
+    );
+  }
+  return { wal: await reopen(options, disk, segments, state, salt, unsynced), state, end, created: false };
 }
 
 const truncateTail = (disk: Disk, file: string, size: number): Promise<void> =>
@@ -130,12 +148,12 @@ const truncateTail = (disk: Disk, file: string, size: number): Promise<void> =>
 async function reopen(
   options: OpenWalOptions,
   disk: Disk,
-  segments: SegmentName[],
-  state: WalState,
-  sizes: ReadonlyMap<string, number>,
-  { salt, size, unsynced }: { salt: number; size: number; unsynced: Buffer },
+  segments: Segment[],
+  { mark, hardState, lastIndex }: WalState,
+  salt: number,
+  unsynced: Buffer,
 ): Promise<Wal> {
-  const { file } = segments.at(-1)!;
+  const { file, size } = segments.at(-1)!;
   const handle = await withDiskError('opening', file, () => disk.open(file, 'r+'));
   if (options.fsync) {
     await makeDurable(disk, options.dir, file, handle, unsynced, size).catch(async (error: unknown) => {
@@ -143,13 +161,8 @@ async function reopen(
       throw error;
     });
   }
-  let olderBytes = -size;
-  for (const bytes of sizes.values()) olderBytes += bytes;
-  const lastIndex = state.entries.at(-1)?.index ?? state.mark.logStart.index;
-  const head = { metadata: options.metadata, mark: state.mark, hardState: state.hardState, lastIndex };
-  const wal = new Wal(writerOptions(options), head, segments, { handle, salt, size, olderBytes });
-  for (const [name, bytes] of sizes) wal.noteSegmentSize(name, bytes);
-  return wal;
+  const head = { metadata: options.metadata, mark, hardState, lastIndex };
+  return new Wal(writerOptions(options), head, segments, { handle, salt });
 }
 
 /**

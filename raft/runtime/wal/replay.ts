@@ -9,6 +9,7 @@ export interface WalState {
   readonly hardState: HardState;
   /** entries after `mark.logStart`, without gaps */
   readonly entries: readonly Entry[];
+  readonly lastIndex: LogIndex;
 }
 
 /**
@@ -114,6 +115,7 @@ export class WalReplay {
       const what = `the log should start after entry ${mark.logStart.index}: an older segment is missing`;
       throw new CorruptFileError(oldestFile, 0, what);
     }
-    return { mark, hardState: this.#hardState, entries: this.#entries };
+    const lastIndex = this.#entries.at(-1)?.index ?? mark.logStart.index;
+    return { mark, hardState: this.#hardState, entries: this.#entries, lastIndex };
   }
 }

@@ -18,14 +18,15 @@ export const hex16 = (value: number): string => value.toString(16).padStart(16, 
 export const segmentFile = (dir: string, sequence: number, firstIndex: LogIndex): string =>
   join(dir, `${hex16(sequence)}-${hex16(firstIndex)}.wal`);
 
-/** Lists segments in order. Deletes unfinished `.tmp` files. */
+/** Lists segments in order. Deletes unfinished ones, but no other file: the folder may be the user's. */
 export async function listSegments(disk: Disk, dir: string): Promise<SegmentName[]> {
   const segments: SegmentName[] = [];
   for (const name of await disk.readdir(dir)) {
-    const match = /^([0-9a-f]{16})-([0-9a-f]{16})\.wal$/.exec(name);
+    const match = /^([0-9a-f]{16})-([0-9a-f]{16})\.wal(\.tmp)?$/.exec(name);
+    if (match === null) continue;
     const file = join(dir, name);
-    if (match) segments.push({ file, sequence: parseInt(match[1]!, 16), firstIndex: parseInt(match[2]!, 16) });
-    else if (name.endsWith('.tmp')) await disk.unlink(file);
+    if (name.endsWith('.tmp')) await disk.unlink(file);
+    else segments.push({ file, sequence: parseInt(match[1]!, 16), firstIndex: parseInt(match[2]!, 16) });
   }
   return segments.sort((a, b) => a.sequence - b.sequence);
 }

@@ -342,17 +342,12 @@ void t.test('after a failed write, the log acknowledges no more writes, and the 
     hardState: { term: 1, vote: '', commit: 1 },
     lastIndex: 1,
   };
-  const segment = { file: '/dev/full', sequence: 1, firstIndex: 2 };
+  const segment = { file: '/dev/full', sequence: 1, firstIndex: 2, size: 0 };
   const wal = new Wal(
     { dir, fsync: true, segmentBytes: 1e6, disk: systemDisk, clock: systemClock, random: systemRandom },
     head,
     [segment],
-    {
-      handle,
-      salt: 1,
-      size: 0,
-      olderBytes: 0,
-    },
+    { handle, salt: 1 },
   );
   let acknowledged = 0;
   wal.append({ entries: [entry(2)] }, true, () => acknowledged++);

@@ -36,6 +36,11 @@ interface Queued {
   readonly done: () => void;
 }
 
+export interface Segment extends SegmentName {
+  /** the end of its records */
+  size: number;
+}
+
 /** The state that each new segment repeats at its start, so that older segments can be deleted. */
 export interface WalHead {
   readonly metadata: WalMetadata;
@@ -68,19 +73,18 @@ export class Wal {
   readonly failed: Promise<DiskError>;
   readonly #options: WalOptions;
   readonly #head: WalHead;
-  readonly #segments: SegmentName[];
+  readonly #segments: Segment[];
   readonly #records = new RecordWriter();
   #handle: DiskFile;
   #salt: number;
-  /** the end of the current segment's records */
-  #size: number;
+  /** the last of `#segments` */
+  #current: Segment;
   /**
    * the end of the preallocated zeros after the records; never beyond `segmentBytes`, so a full segment has no zeros
    */
   #spareTo = 0;
   /** the first unsynced offset of the current segment */
   #unsyncedFrom: number;
-  #olderBytes: number;
   #queue: Queued[] = [];
   #running: Promise<void> | undefined;
   #ended = false;
@@ -91,25 +95,24 @@ export class Wal {
   #syncs = 0;
   #groupStartedMs: number | undefined;
 
-  constructor(
-    options: WalOptions,
-    head: WalHead,
-    segments: SegmentName[],
-    tail: { handle: DiskFile; salt: number; size: number; olderBytes: number },
-  ) {
+  constructor(options: WalOptions, head: WalHead, segments: Segment[], tail: { handle: DiskFile; salt: number }) {
     this.#options = options;
     this.#head = head;
     this.#segments = segments;
     this.#handle = tail.handle;
     this.#salt = tail.salt;
-    this.#size = tail.size;
-    this.#unsyncedFrom = tail.size;
-    this.#olderBytes = tail.olderBytes;
+    this.#current = segments.at(-1)!;
+    this.#unsyncedFrom = this.#current.size;
     this.failed = new Promise((resolve) => (this.#fail = resolve));
   }
 
   get bytes(): number {
-    return this.#olderBytes + this.#size;
+    return this.#segments.reduce((sum, { size }) => sum + size, 0);
+  }
+
+  /** the number of writes that have not begun */
+  get queued(): number {
+    return this.#queue.length;
   }
 
   get mark(): SnapshotMark {
@@ -150,8 +153,6 @@ export class Wal {
     while (this.#segments.length > 1 && this.#segments[1]!.firstIndex <= index + 1) {
       const { file } = this.#segments.shift()!;
       await withDiskError('removal', file, () => this.#options.disk.unlink(file));
-      this.#olderBytes -= this.#sizes.get(file) ?? 0;
-      this.#sizes.delete(file);
       removed = true;
     }
     if (removed && this.#options.fsync) await syncDir(this.#options.disk, this.#options.dir);
@@ -161,9 +162,9 @@ export class Wal {
   /** Finishes all queued writes, and truncates the preallocated zeros. */
   async close(): Promise<void> {
     while (this.#running !== undefined) await this.#running;
-    const hasSpare = !this.#ended && this.#spareTo > this.#size;
+    const hasSpare = !this.#ended && this.#spareTo > this.#current.size;
     this.#ended = true;
-    if (hasSpare) await this.#handle.truncate(this.#size).catch(() => {});
+    if (hasSpare) await this.#handle.truncate(this.#current.size).catch(() => {});
     await this.#handle.close().catch(() => {});
   }
 
@@ -173,12 +174,6 @@ export class Wal {
     this.#queue = [];
     while (this.#running !== undefined) await this.#running;
     await this.#handle.close().catch(() => {});
-  }
-
-  readonly #sizes = new Map<string, number>();
-
-  noteSegmentSize(file: string, size: number): void {
-    this.#sizes.set(file, size);
   }
 
   async #run(): Promise<void> {
@@ -196,20 +191,16 @@ export class Wal {
         if (faultPoint !== undefined) await faultPoint('raftAfterSave');
         for (const { write } of group) this.#remember(write);
         for (const { done } of group) if (!this.#ended) done();
-        if (this.#size >= segmentBytes && !this.#ended) await this.#roll();
+        if (this.#current.size >= segmentBytes && !this.#ended) await this.#roll();
         this.#groupStartedMs = undefined;
       }
     } catch (error) {
       this.#ended = true;
       this.#queue = [];
-      this.#fail(error instanceof DiskError ? error : new DiskError('write', this.#currentFile, error));
+      this.#fail(error instanceof DiskError ? error : new DiskError('write', this.#current.file, error));
     } finally {
       this.#running = undefined;
     }
-  }
-
-  get #currentFile(): string {
-    return this.#segments.at(-1)!.file;
   }
 
   #takeGroup(): Queued[] {
@@ -227,7 +218,7 @@ export class Wal {
   #syncedWrite(): DiskFile['writeSynced'] {
     const { fsync, diskFault, faultPoint } = this.#options;
     const canCombine =
-      fsync && diskFault === undefined && faultPoint === undefined && this.#unsyncedFrom === this.#size;
+      fsync && diskFault === undefined && faultPoint === undefined && this.#unsyncedFrom === this.#current.size;
     return canCombine ? this.#handle.writeSynced : undefined;
   }
 
@@ -236,30 +227,30 @@ export class Wal {
     const records = this.#records;
     records.begin(this.#salt, this.#unsyncedFrom);
     for (const { write } of group) writeRecords(records, write);
-    const start = this.#size;
+    const start = this.#current.size;
     const end = start + records.length;
     const addsSpare = end > this.#spareTo && records.length <= smallWriteBytesMax;
     const spareBytes = addsSpare ? Math.max(0, Math.min(spareBytesMax, segmentBytes >> 2, segmentBytes - end)) : 0;
     const bytes = records.finish(spareBytes);
     for (let at = start; at < end;) {
-      if (diskFault !== undefined) await diskFault('write', this.#currentFile);
+      if (diskFault !== undefined) await diskFault('write', this.#current.file);
       const rest = at === start ? bytes : bytes.subarray(at - start);
       at += await (syncedWrite?.(rest, at) ?? this.#handle.write(rest, at));
       this.#spareTo = Math.max(this.#spareTo, at);
     }
-    this.#size = end;
+    this.#current.size = end;
   }
 
   async #sync(): Promise<void> {
     const startedMs = this.#options.clock.monotonicMs();
     if (this.#options.fsync) {
       try {
-        await this.#options.diskFault?.('fdatasync', this.#currentFile);
+        await this.#options.diskFault?.('fdatasync', this.#current.file);
         await this.#options.faultPoint?.('walBeforeSync');
         await this.#handle.datasync();
         await this.#options.faultPoint?.('walAfterSync');
       } catch (error) {
-        throw new DiskError('fdatasync', this.#currentFile, error);
+        throw new DiskError('fdatasync', this.#current.file, error);
       }
     }
     this.#synced(startedMs);
@@ -272,7 +263,7 @@ export class Wal {
       this.#syncDurations.observe(this.#syncLastMs);
     }
     this.#syncs++;
-    this.#unsyncedFrom = this.#size;
+    this.#unsyncedFrom = this.#current.size;
   }
 
   #remember({ mark, entries, hardState }: WalWrite): void {
@@ -286,22 +277,15 @@ export class Wal {
   }
 
   async #roll(): Promise<void> {
-    if (this.#unsyncedFrom < this.#size) await this.#sync();
-    const full = this.#currentFile;
-    const { segment, handle, salt, size } = await createSegment(
-      this.#options,
-      this.#head,
-      this.#segments.at(-1)!.sequence + 1,
-    );
-    this.#sizes.set(full, this.#size);
-    this.#olderBytes += this.#size;
+    if (this.#unsyncedFrom < this.#current.size) await this.#sync();
+    const { segment, handle, salt } = await createSegment(this.#options, this.#head, this.#current.sequence + 1);
     await this.#handle.close();
     this.#segments.push(segment);
     this.#handle = handle;
     this.#salt = salt;
-    this.#size = size;
+    this.#current = segment;
     this.#spareTo = 0;
-    this.#unsyncedFrom = size;
+    this.#unsyncedFrom = segment.size;
   }
 }
 
@@ -326,5 +310,5 @@ export async function createSegment(options: WalOptions, head: WalHead, sequence
   writeRecords(records, { mark: head.mark, entries: [], hardState: head.hardState });
   const content = Buffer.concat([header, records.finish()]);
   const handle = await createDurably(options.disk, options.dir, file, content, options.fsync);
-  return { segment: { file, sequence, firstIndex }, handle, salt, size: content.length };
+  return { segment: { file, sequence, firstIndex, size: content.length }, handle, salt };
 }
