@@ -88,6 +88,7 @@ export class RaftMember implements RaftNode, TransportEvents {
       raw,
       stateMachine,
       window,
+      wal: recovered.wal,
       applied: () => this.#applier.applied,
       hasJustSlept: () => this.#ticker?.hasJustSlept === true,
     });

@@ -2,14 +2,18 @@ import { decodeConfChange } from '../core/conf-change-codec.ts';
 import type { LogIndex, Message, RawNodeApi } from '../core/types.ts';
 import type { LogWindow } from './log/log-window.ts';
 import type { StateMachine } from './types.ts';
+import type { Wal } from './wal/wal.ts';
 
-/** once the in-memory log reaches this size, new entries are refused unless at least half of the log is applied */
-const unappliedBytesMax = 256 * 1024 * 1024;
+/** once the in-memory log reaches this size, new entries are refused until all committed ones are applied */
+const logBytesMax = 256 * 1024 * 1024;
+/** once this many writes wait for the disk, appends are refused; even the response to an empty one waits there */
+const queuedWritesMax = 10_000;
 
 export interface MessageGateHost {
-  readonly raw: Pick<RawNodeApi, 'role'>;
+  readonly raw: Pick<RawNodeApi, 'role' | 'status'>;
   readonly stateMachine: Pick<StateMachine, 'admitsConfChange'>;
-  readonly window: LogWindow;
+  readonly window: Pick<LogWindow, 'bytes'>;
+  readonly wal: Pick<Wal, 'queued'>;
   readonly applied: () => LogIndex;
   /** true if this process has just resumed from a suspension, in which case queued messages may be stale */
   readonly hasJustSlept: () => boolean;
@@ -38,13 +42,13 @@ export class MessageGate {
   }
 
   /**
-   * A follower with a stuck state machine must stop accepting entries. More entries would fill its memory, and make its
-   * log on disk too large to load. The leader sends refused entries again later.
+   * A follower with a stuck state machine or disk must stop accepting entries. More entries would fill its memory, and
+   * make its log on disk too large to load. The leader sends refused entries again later.
    */
   #hasRoomFor({ entries = [] }: Message): boolean {
-    const { window, applied } = this.#host;
-    if (entries.length === 0 || window.bytes < unappliedBytesMax) return true;
-    return applied() >= (window.firstIndex() + window.lastIndex()) / 2;
+    const { raw, wal, window, applied } = this.#host;
+    if (wal.queued >= queuedWritesMax) return false;
+    return entries.length === 0 || window.bytes < logBytesMax || applied() >= raw.status().commit;
   }
 
   /**

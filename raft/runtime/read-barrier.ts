@@ -65,7 +65,7 @@ export class ReadBarrier {
       last.callers++;
       return last.promise;
     }
-    const waiter = waiterUntil(deadlineMs);
+    const waiter = { ...Promise.withResolvers<LogIndex>(), deadlineMs, callers: 1 };
     this.#collecting.push(waiter);
     if (this.#round === undefined) this.#host.wake();
     return waiter.promise;
@@ -153,13 +153,3 @@ export class ReadBarrier {
 }
 
 const callersOf = (waiters: readonly Waiter[]): number => waiters.reduce((sum, { callers }) => sum + callers, 0);
-
-function waiterUntil(deadlineMs: number): Waiter {
-  let resolve!: Waiter['resolve'];
-  let reject!: Waiter['reject'];
-  const promise = new Promise<LogIndex>((yes, no) => {
-    resolve = yes;
-    reject = no;
-  });
-  return { deadlineMs, promise, callers: 1, resolve, reject };
-}
