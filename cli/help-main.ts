@@ -1,6 +1,5 @@
+import { exitOnFailedOutput } from './failed-output.ts';
 import { createProgram } from './program.ts';
-
-const endQuietly = (): never => process.exit(0);
 
 /**
  * Prints help texts and versions from a small bundle (dist/help.cjs), which starts faster than the full program. In the
@@ -8,12 +7,12 @@ const endQuietly = (): never => process.exit(0);
  * function returns false, and the full program parses the same arguments again.
  */
 export async function printHelp(argv: readonly string[]): Promise<boolean> {
-  process.stdout.on('error', endQuietly); // `kuorum up --help | head -1` closes the pipe
+  process.stdout.on('error', exitOnFailedOutput);
   try {
     await createProgram().parseAsync([...argv]);
     return true;
   } catch {
-    process.stdout.off('error', endQuietly);
+    process.stdout.off('error', exitOnFailedOutput);
     return false;
   }
 }

@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { UserError } from '../base/user-error.ts';
 import { readableErrorText } from '../cluster/process.ts';
 import { clusterReminder } from './choice/cluster-reminder.ts';
+import { exitOnFailedOutput, isClosedOutput } from './failed-output.ts';
 import { createProgram } from './program.ts';
 
 /** Node.js exits with 0 when its event loop runs empty, even if the command still awaits a promise. */
@@ -23,7 +24,7 @@ export async function main(argv: readonly string[]): Promise<void> {
     const program = createProgram().hook('preAction', (_, command) => void (chosen = command));
     await failIfUnfinished(program.parseAsync([...argv]));
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'EPIPE') process.exit(0); // `kuorum logs front | head`
+    if (isClosedOutput(error)) process.exit(0);
     const { flushLogs } = await import('../base/log.ts'); // loaded late, because many commands never log
     await flushLogs();
     const message = readableErrorText(error);
@@ -35,14 +36,7 @@ export async function main(argv: readonly string[]): Promise<void> {
 
 // hide deprecation warnings, because users cannot fix the libraries that cause them
 process.noDeprecation = true;
-// Exit quietly if the reader closes the pipe, as in `kuorum logs front | head`. A command that must keep running
-// prevents this exit by adding its own 'error' listener to stdout.
-process.stdout.on('error', ({ code, message }: NodeJS.ErrnoException) => {
-  if (process.stdout.listenerCount('error') > 1) return;
-  if (code === 'EPIPE' || code === 'ECONNRESET') process.exit(0);
-  process.stderr.write(`kuorum: cannot write the output: ${message}\n`);
-  process.exit(1);
-});
+process.stdout.on('error', exitOnFailedOutput);
 // a message that cannot be written, as in `kuorum run … 2>&1 | head -1`, must not change the exit code
 process.stderr.on('error', () => {});
 void main(process.argv);
