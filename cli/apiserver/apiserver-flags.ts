@@ -1,6 +1,7 @@
-import { choice, count, file, list, time, toggle, type FlagGroup, type TableFlag } from '../flags/flag-table.ts';
+import { choice, count, file, list, time, toggle, type FlagGroup } from '../flags/flag-table.ts';
+import type { Flag } from '../flags/flags.ts';
 
-const generic: readonly TableFlag[] = [
+const generic: readonly Flag[] = [
   file(
     'advertise-address',
     'IP address at which pods reach this server, published as an endpoint of the "kubernetes" Service (default --bind-address)',
@@ -25,7 +26,7 @@ const generic: readonly TableFlag[] = [
   list('emulated-version', 'Kubernetes version whose features to emulate: 1.36 or 1.37 (default 1.37)'),
 ];
 
-const admission: readonly TableFlag[] = [
+const admission: readonly Flag[] = [
   list('enable-admission-plugins', 'admission plugins to turn on in addition to the defaults'),
   list('disable-admission-plugins', 'admission plugins to turn off'),
   list('admission-control', 'complete list of admission plugins (deprecated: use the two flags above)'),
@@ -37,7 +38,7 @@ const admission: readonly TableFlag[] = [
   count('default-unreachable-toleration-seconds', 300, 'seconds that pods stay on a node that is unreachable'),
 ];
 
-const load: readonly TableFlag[] = [
+const load: readonly Flag[] = [
   toggle('enable-priority-and-fairness', 'queue requests by FlowSchemas and PriorityLevelConfigurations', true),
   count(
     'max-requests-inflight',
@@ -60,7 +61,7 @@ const load: readonly TableFlag[] = [
   time('shutdown-delay-duration', '0s', 'time to keep serving after a stop signal, while /readyz already fails'),
 ];
 
-const etcd: readonly TableFlag[] = [
+const etcd: readonly Flag[] = [
   { name: 'etcd-servers', type: 'list', required: true, text: 'client URLs of the store' },
   file('etcd-cafile', "CA certificate that signed the store's certificates"),
   file('etcd-certfile', 'client certificate for the store'),
@@ -74,9 +75,9 @@ const etcd: readonly TableFlag[] = [
   time('event-ttl', '1h', 'how long to keep events; 0 keeps them forever'),
 ];
 
-const serving: readonly TableFlag[] = [
+const serving: readonly Flag[] = [
   { name: 'bind-address', type: 'text', fallback: '127.0.0.1', text: 'IP address to listen on' },
-  { ...count('secure-port', 6443, 'HTTPS port; 0 picks a free one'), atLeast: 0 },
+  count('secure-port', 6443, 'HTTPS port; 0 picks a free one'),
   file(
     'tls-cert-file',
     'certificate of the server, followed by any intermediate certificates (default a self-signed one)',
@@ -97,7 +98,7 @@ const serving: readonly TableFlag[] = [
   count('http2-max-streams-per-connection', 1000, 'maximum number of concurrent requests on one connection'),
 ];
 
-const batching = (backend: 'log' | 'webhook', mode: readonly string[]): TableFlag[] => {
+const batching = (backend: 'log' | 'webhook', mode: readonly string[]): Flag[] => {
   const prefix = `audit-${backend}`;
   const max = backend === 'log' ? 1 : 400;
   return [
@@ -136,7 +137,7 @@ const batching = (backend: 'log' | 'webhook', mode: readonly string[]): TableFla
   ];
 };
 
-const auditing: readonly TableFlag[] = [
+const auditing: readonly Flag[] = [
   file('audit-policy-file', 'Policy file (audit.k8s.io/v1), which says which requests to record, and at what level'),
   file('audit-log-path', 'file for the audit log, one JSON line for each event; - for standard output'),
   count('audit-log-maxage', 0, 'number of days to keep rotated files; 0 keeps them forever'),
@@ -152,7 +153,7 @@ const auditing: readonly TableFlag[] = [
   ...batching('webhook', ['batch', 'blocking', 'blocking-strict']),
 ];
 
-const authentication: readonly TableFlag[] = [
+const authentication: readonly Flag[] = [
   toggle(
     'anonymous-auth',
     'accept requests without credentials, as the user system:anonymous. Unless you set this flag explicitly, they can reach only the health and version endpoints',
@@ -210,7 +211,7 @@ const authentication: readonly TableFlag[] = [
   toggle('service-account-lookup', 'refuse tokens whose service account was deleted', true),
 ];
 
-const authorization: readonly TableFlag[] = [
+const authorization: readonly Flag[] = [
   list('authorization-mode', 'authorizers, tried in order: Node, RBAC, Webhook, AlwaysAllow, AlwaysDeny', 'Node,RBAC'),
   file(
     'authorization-config',
@@ -222,7 +223,7 @@ const authorization: readonly TableFlag[] = [
   time('authorization-webhook-cache-unauthorized-ttl', '30s', 'how long to cache "denied" responses of the webhook'),
 ];
 
-const kubelets: readonly TableFlag[] = [
+const kubelets: readonly Flag[] = [
   file('kubelet-client-certificate', 'client certificate for kubelets, used for logs, exec and port-forward'),
   file('kubelet-client-key', 'private key of that certificate'),
   file('kubelet-certificate-authority', "CA for verifying the kubelets' certificates (default no verification)"),
@@ -235,7 +236,7 @@ const kubelets: readonly TableFlag[] = [
   time('kubelet-timeout', '5s', 'time limit for connecting to a kubelet', 1),
 ];
 
-const misc: readonly TableFlag[] = [
+const misc: readonly Flag[] = [
   {
     name: 'service-cluster-ip-range',
     type: 'text',
@@ -245,7 +246,7 @@ const misc: readonly TableFlag[] = [
   { name: 'service-node-port-range', type: 'text', fallback: '30000-32767', text: 'port range of NodePort Services' },
 ];
 
-const logs: readonly TableFlag[] = [
+const logs: readonly Flag[] = [
   choice(
     'log-level',
     ['info', 'debug', 'warn', 'error'],
@@ -270,7 +271,7 @@ export const apiserverFlagGroups: readonly FlagGroup[] = [
   { title: 'Logs', flags: logs },
 ];
 
-export const apiserverFlags: readonly TableFlag[] = apiserverFlagGroups.flatMap(({ flags }) => flags);
+export const apiserverFlags: readonly Flag[] = apiserverFlagGroups.flatMap(({ flags }) => flags);
 
 /** List flags whose items may contain commas. Each occurrence of the flag is one item. */
 export const repeatedFlags: ReadonlySet<string> = new Set([

@@ -1,8 +1,7 @@
 import { UserError } from '../../base/user-error.ts';
 import { didYouMean } from '../../base/text/suggest.ts';
-import { FlagValues, type Flag, type FlagValue } from '../flags/flags.ts';
-import type { TableFlag } from '../flags/flag-table.ts';
-import { readTableFlag, acceptForeignFlag, type ForeignFlag, type Notice } from '../flags/foreign-flag.ts';
+import { FlagValues, readFlag, type Flag, type FlagValue } from '../flags/flags.ts';
+import { acceptForeignFlag, type ForeignFlag, type Notice } from '../flags/foreign-flag.ts';
 import { apiserverFlags, repeatedFlags } from './apiserver-flags.ts';
 import { readFeatureGates } from './feature-gates.ts';
 import { foreignFlags } from './foreign-flags.ts';
@@ -20,7 +19,7 @@ interface GivenFlag {
   readonly text: string;
 }
 
-const ownFlags = new Map<string, TableFlag>(apiserverFlags.map((flag) => [flag.name, flag]));
+const ownFlags = new Map<string, Flag>(apiserverFlags.map((flag) => [flag.name, flag]));
 const others = new Map<string, ForeignFlag>(foreignFlags.map((flag) => [flag.name, flag]));
 const special: Readonly<Record<string, Flag['type']>> = { version: 'text', help: 'boolean' };
 /** Flags with one dash. The value is either attached (`-v2`) or the next argument (`-v 2`). */
@@ -65,10 +64,10 @@ function readLine(args: readonly string[]): GivenFlag[] {
 /**
  * Returns a flag's value. If the flag occurs several times, lists are concatenated; for other types the last one wins.
  */
-function valueOf(flag: TableFlag, texts: readonly string[]): FlagValue {
-  if (flag.type !== 'list') return readTableFlag(flag, texts.at(-1) ?? '');
+function valueOf(flag: Flag, texts: readonly string[]): FlagValue {
+  if (flag.type !== 'list') return readFlag(flag, texts.at(-1) ?? '');
   if (repeatedFlags.has(flag.name)) return texts.filter((text) => text !== '');
-  return texts.flatMap((text) => readTableFlag(flag, text) as readonly string[]);
+  return texts.flatMap((text) => readFlag(flag, text) as readonly string[]);
 }
 
 function resolveFlags(flags: readonly GivenFlag[], notices: Notice[]): Pick<ApiserverSettings, 'values' | 'given'> {

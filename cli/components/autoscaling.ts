@@ -1,6 +1,5 @@
-import { UserError } from '../../base/user-error.ts';
 import type { AutoscalerSettings } from '../../controllers/manager/horizontal-pod-autoscaling/settings.ts';
-import { time } from '../flags/flag-table.ts';
+import { count, time } from '../flags/flag-table.ts';
 import type { Flag, FlagValues } from '../flags/flags.ts';
 
 const prefix = 'horizontal-pod-autoscaler';
@@ -8,7 +7,7 @@ const concurrency = `concurrent-${prefix}-syncs`;
 
 /** Flags of `horizontal-pod-autoscaler-controller`. */
 export const autoscalingFlags: readonly Flag[] = [
-  time(`${prefix}-sync-period`, '15s', 'time between syncs of each autoscaler'),
+  time(`${prefix}-sync-period`, '15s', 'time between syncs of each autoscaler', 1),
   time(
     `${prefix}-downscale-stabilization`,
     '5m0s',
@@ -18,6 +17,7 @@ export const autoscalingFlags: readonly Flag[] = [
     name: `${prefix}-tolerance`,
     type: 'float',
     fallback: '0.1',
+    atLeast: 0,
     text: 'do not scale while the ratio of usage to target is this close to 1',
   },
   time(
@@ -30,18 +30,14 @@ export const autoscalingFlags: readonly Flag[] = [
     '30s',
     'a pod that became unready within this time after its start counts as never ready',
   ),
-  { name: concurrency, type: 'number', fallback: '5', text: 'number of autoscalers to handle at a time' },
+  count(concurrency, 5, 'number of autoscalers to handle at a time', 1),
 ];
 
 export function autoscalingFrom(values: FlagValues): AutoscalerSettings {
   const of = (name: string): number => values.number(`${prefix}-${name}`);
-  const syncPeriodMs = of('sync-period');
-  const concurrentSyncs = values.number(concurrency);
-  if (syncPeriodMs <= 0) throw new UserError(`--${prefix}-sync-period must be greater than 0`);
-  if (concurrentSyncs < 1) throw new UserError(`--${concurrency} must be greater than 0, but got ${concurrentSyncs}`);
   return {
-    syncPeriodMs,
-    concurrentSyncs,
+    syncPeriodMs: of('sync-period'),
+    concurrentSyncs: values.number(concurrency),
     downscaleStabilizationMs: of('downscale-stabilization'),
     tolerance: of('tolerance'),
     cpuInitializationMs: of('cpu-initialization-period'),

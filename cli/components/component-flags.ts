@@ -1,5 +1,5 @@
 import { autoscalingFlags } from '../components/autoscaling.ts';
-import { file, list, time, toggle } from '../flags/flag-table.ts';
+import { count, file, list, time, toggle } from '../flags/flag-table.ts';
 import type { Flag } from '../flags/flags.ts';
 
 const kubeconfigFlag: Flag = {
@@ -55,8 +55,8 @@ export const controllerManagerFlags: readonly Flag[] = [
   file('cluster-signing-cert-file', 'CA certificate that signs CertificateSigningRequests'),
   file('cluster-signing-key-file', 'private key of that CA'),
   time('cluster-signing-duration', '8760h0m0s', 'maximum lifetime of signed certificates'),
-  time('node-monitor-grace-period', '40s', 'how long a node may miss heartbeats before it is marked as not ready'),
-  time('node-monitor-period', '5s', 'time between checks of the nodes'),
+  time('node-monitor-grace-period', '40s', 'how long a node may miss heartbeats before it is marked as not ready', 1),
+  time('node-monitor-period', '5s', 'time between checks of the nodes', 1),
   time(
     'legacy-service-account-token-clean-up-period',
     '8760h0m0s',
@@ -84,9 +84,9 @@ export const cloudControllerManagerFlags: readonly Flag[] = [
   list('cluster-cidr', 'IP ranges of pods; routes are made only if this is set'),
   ...nodeRangeFlags,
   toggle('configure-cloud-routes', 'make a route to the pods of each node', true),
-  time('node-status-update-frequency', '5m0s', 'how often to ask the provider for the addresses of nodes'),
-  time('node-monitor-period', '5s', 'how often to ask the provider about the machine of a node that is not ready'),
-  time('route-reconciliation-period', '10s', 'time between checks of routes'),
+  time('node-status-update-frequency', '5m0s', 'how often to ask the provider for the addresses of nodes', 1),
+  time('node-monitor-period', '5s', 'how often to ask the provider about the machine of a node that is not ready', 1),
+  time('route-reconciliation-period', '10s', 'time between checks of routes', 1),
   {
     name: 'leader-elect-resource-name',
     type: 'text',
@@ -137,12 +137,7 @@ export const kubeletFlags: readonly Flag[] = [
     text: 'IP address of the node, or one for each IP family with a comma between them',
   },
   { name: 'address', type: 'text', fallback: '127.0.0.1', text: "address on which the kubelet's HTTPS server listens" },
-  {
-    name: 'port',
-    type: 'number',
-    fallback: '10250',
-    text: 'port of that server, which serves logs, exec and port-forward; 0 picks a free port',
-  },
+  count('port', 10_250, 'port of that server, which serves logs, exec and port-forward; 0 picks a free port'),
   file('tls-cert-file', "the server's certificate (default a self-signed one)"),
   file('tls-private-key-file', 'private key of that certificate'),
   file('client-ca-file', 'CA for client certificates; without it the server refuses all clients'),
@@ -182,7 +177,7 @@ export const kubeletFlags: readonly Flag[] = [
     type: 'text',
     text: 'IP range for the pods of this node (default the range that the API server assigns)',
   },
-  time('node-status-update-frequency', '10s', "time between checks of the node's status"),
+  time('node-status-update-frequency', '10s', "time between checks of the node's status", 1),
   ...loggingFlags,
 ];
 

@@ -1,7 +1,8 @@
 import { grpcServers } from '../../store/etcd/options/grpc-server-choice.ts';
-import { choice, count, file, list, time, toggle, type FlagGroup, type TableFlag } from '../flags/flag-table.ts';
+import { choice, count, file, list, time, toggle, type FlagGroup } from '../flags/flag-table.ts';
+import type { Flag } from '../flags/flags.ts';
 
-const member: readonly TableFlag[] = [
+const member: readonly Flag[] = [
   { name: 'name', type: 'text', fallback: 'default', text: 'name of this member' },
   file('data-dir', 'directory for the data (default <name>.etcd)'),
   file('wal-dir', 'separate directory for the write-ahead log (default inside the data directory)'),
@@ -20,7 +21,7 @@ const member: readonly TableFlag[] = [
     atLeast: -Infinity,
   },
   count('max-txn-ops', 128, 'maximum number of operations in one transaction'),
-  count('max-request-bytes', 1_572_864, 'maximum size of a request in bytes'),
+  count('max-request-bytes', 1_572_864, 'maximum size of a request in bytes; at most 63 MiB'),
   count('max-concurrent-streams', 4_294_967_295, 'maximum number of concurrent calls on one connection'),
   time(
     'grpc-keepalive-interval',
@@ -34,7 +35,7 @@ const member: readonly TableFlag[] = [
   choice('grpc-server', grpcServers, 'gRPC implementation of the client port (not a flag of etcd)'),
 ];
 
-const clustering: readonly TableFlag[] = [
+const clustering: readonly Flag[] = [
   list('initial-advertise-peer-urls', 'URLs at which the other members reach this one', 'http://localhost:2380'),
   file('initial-cluster', 'name=peerURL,... of all members (default only this member)'),
   choice('initial-cluster-state', ['new', 'existing'], 'new: create a cluster; existing: join one'),
@@ -56,7 +57,7 @@ const clustering: readonly TableFlag[] = [
   },
 ];
 
-const security: readonly TableFlag[] = [
+const security: readonly Flag[] = [
   file('cert-file', 'certificate of the client port'),
   file('key-file', 'private key of the client port'),
   toggle('client-cert-auth', 'refuse clients without a certificate'),
@@ -85,7 +86,7 @@ const security: readonly TableFlag[] = [
   choice('tls-max-version', ['', 'TLS1.2', 'TLS1.3'], 'maximum TLS version'),
 ];
 
-const auth: readonly TableFlag[] = [
+const auth: readonly Flag[] = [
   {
     name: 'auth-token',
     type: 'text',
@@ -96,7 +97,7 @@ const auth: readonly TableFlag[] = [
   count('bcrypt-cost', 10, 'cost of hashing a password, from 4 to 31; each step doubles the work'),
 ];
 
-const logging: readonly TableFlag[] = [
+const logging: readonly Flag[] = [
   list('log-outputs', 'stderr, stdout, or files to append to', 'default'),
   choice('log-level', ['info', 'debug', 'warn', 'error', 'dpanic', 'panic', 'fatal'], 'minimum level of log messages'),
   choice('log-format', ['', 'json', 'console'], 'format of log lines (default console on a terminal, else json)'),
@@ -104,7 +105,7 @@ const logging: readonly TableFlag[] = [
   time('warning-apply-duration', '100ms', 'log a warning when applying Raft entries takes longer'),
 ];
 
-const features: readonly TableFlag[] = [
+const features: readonly Flag[] = [
   { name: 'feature-gates', type: 'text', text: 'InitialCorruptCheck=true|false,CompactHashCheck=true|false' },
   time('corrupt-check-time', '1m', 'time between checks that all members have the same data; 0 disables them'),
   time(
@@ -116,7 +117,7 @@ const features: readonly TableFlag[] = [
   time('watch-progress-notify-interval', '10m', 'time between progress notifications to watchers that ask for them', 1),
 ];
 
-const unsafe: readonly TableFlag[] = [
+const unsafe: readonly Flag[] = [
   toggle('force-new-cluster', 'start a new cluster with only this member and its data (see docs/guides/recovery.md)'),
   toggle('unsafe-no-fsync', 'acknowledge writes before they are on disk; a crash loses data'),
 ];
@@ -132,7 +133,7 @@ export const etcdFlagGroups: readonly FlagGroup[] = [
   { title: 'Unsafe', flags: unsafe },
 ];
 
-export const etcdFlags: readonly TableFlag[] = etcdFlagGroups.flatMap(({ flags }) => flags);
+export const etcdFlags: readonly Flag[] = etcdFlagGroups.flatMap(({ flags }) => flags);
 
 /** Maps flag names of etcd 3.4 and 3.5 to their current names. */
 export const olderNames: Readonly<Record<string, string>> = {

@@ -269,6 +269,13 @@ void t.test('zeros mean what they mean in etcd', (t) => {
   t.end();
 });
 
+void t.test('a request limit that members could not exchange is lowered, with a warning', (t) => {
+  const settings = readSettings(['--max-request-bytes=1000000000'], {});
+  t.equal(memberSettings(settings).maxRequestBytes, 63 * 1024 * 1024);
+  t.match(settings.notices, [{ level: 'warn', text: /lowered to 63 MiB/ }]);
+  t.end();
+});
+
 void t.test('only feature gates without effect cause a notice', (t) => {
   const gates = '--feature-gates=FastLeaseKeepAlive=false,CompactHashCheck=true,LeaseCheckpoint=false';
   const noted = readSettings([gates], {}).notices.map(({ fields }) => fields);

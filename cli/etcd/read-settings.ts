@@ -1,9 +1,8 @@
 import { UserError } from '../../base/user-error.ts';
 import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 import { FlagValues, readFlag, type Flag, type FlagValue } from '../flags/flags.ts';
-import type { TableFlag } from '../flags/flag-table.ts';
 import { goBoolean } from '../../base/text/go-flag-values.ts';
-import { readTableFlag, acceptForeignFlag, type ForeignFlag, type Notice } from '../flags/foreign-flag.ts';
+import { acceptForeignFlag, type ForeignFlag, type Notice } from '../flags/foreign-flag.ts';
 import { readConfigFile } from './config-file.ts';
 import { etcdFlags, olderGates, olderNames } from './etcd-flags.ts';
 import { readFeatureGates } from './feature-gates.ts';
@@ -20,7 +19,7 @@ export interface Settings {
   readonly asks: 'run' | 'help' | 'version';
 }
 
-const ownFlags = new Map<string, TableFlag>(etcdFlags.map((flag) => [flag.name, flag]));
+const ownFlags = new Map<string, Flag>(etcdFlags.map((flag) => [flag.name, flag]));
 const others = new Map<string, ForeignFlag>(foreignFlags.map((flag) => [flag.name, flag]));
 const special: Readonly<Record<string, Flag['type']>> = {
   'config-file': 'text',
@@ -93,6 +92,9 @@ const unsetIfZero: ReadonlySet<string> = new Set([
   'watch-progress-notify-interval',
 ]);
 
+/** A request must fit into one frame of the peer protocol, together with the smaller ones in its batch. */
+const requestBytesMax = 63 * 1024 * 1024;
+
 function resolveFlags(flags: readonly GivenFlag[], notices: Notice[]): { values: FlagValues; given: Set<string> } {
   const texts = new Map<string, string>();
   const gates: string[] = [];
@@ -129,8 +131,14 @@ function resolveFlags(flags: readonly GivenFlag[], notices: Notice[]): { values:
   const values = new Map<string, FlagValue>();
   for (const flag of etcdFlags) {
     let text = texts.get(flag.name) ?? flag.fallback;
-    if (text !== undefined && unsetIfZero.has(flag.name) && readFlag(flag, text) === 0) text = flag.fallback;
-    if (text !== undefined) values.set(flag.name, readTableFlag(flag, text));
+    if (text !== undefined && unsetIfZero.has(flag.name) && readFlag({ ...flag, atLeast: 0 }, text) === 0)
+      text = flag.fallback;
+    if (text !== undefined) values.set(flag.name, readFlag(flag, text));
+  }
+  if (Number(values.get('max-request-bytes')) > requestBytesMax) {
+    values.set('max-request-bytes', requestBytesMax);
+    const text = '--max-request-bytes is lowered to 63 MiB, because members cannot exchange larger requests';
+    notices.push({ level: 'warn', fields: { flag: 'max-request-bytes' }, text });
   }
   return { values: new FlagValues(etcdFlags, values), given: new Set(texts.keys()) };
 }

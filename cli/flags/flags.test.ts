@@ -6,7 +6,7 @@ const flags: readonly Flag[] = [
   { name: 'name', type: 'text', fallback: 'default', text: '' },
   { name: 'urls', accumulates: true, type: 'list', text: '' },
   { name: 'count', type: 'number', text: '' },
-  { name: 'wait', type: 'duration', fallback: '15s', text: '' },
+  { name: 'wait', type: 'duration', fallback: '15s', text: '', atLeast: 1 },
   { name: 'elect', type: 'boolean', fallback: 'true', text: '' },
 ];
 
@@ -47,6 +47,7 @@ void t.test('omitted flags have their defaults, if any', (t) => {
 void t.test('the error for an invalid value or an unknown flag names the flag', (t) => {
   t.throws(() => read('--count=many'), { message: /invalid argument "many" for "--count"/ });
   t.throws(() => read('--wait=10'), { message: /invalid argument "10" for "--wait"/ });
+  t.throws(() => read('--wait=0'), { message: '--wait must be at least 1ms, not 0' });
   t.throws(() => read('--elect=maybe'), { message: /true or false/ });
   t.throws(() => read('--nme=x'), { message: /unknown option '--nme=x'/ });
   t.end();

@@ -18,6 +18,10 @@ export interface Flag {
   readonly required?: boolean;
   /** true if repeating the flag extends its list, as for most Kubernetes list flags. Otherwise the last value wins */
   readonly accumulates?: boolean;
+  /** the minimum of a number, or of a duration in milliseconds */
+  readonly atLeast?: number;
+  /** the allowed strings */
+  readonly choices?: readonly string[];
 }
 
 export type FlagValue = string | number | boolean | readonly string[] | undefined;
@@ -126,8 +130,17 @@ const readers: Readonly<Record<Flag['type'], (flag: string, text: string) => Fla
 };
 
 /** Parses a flag's value. If it is invalid, throws a UserError that names the flag. */
-export const readFlag = (flag: Pick<Flag, 'name' | 'type'>, text: string): FlagValue =>
-  readers[flag.type](flag.name, text);
+export function readFlag({ name, type, choices, atLeast }: Omit<Flag, 'text'>, text: string): FlagValue {
+  const value = readers[type](name, text);
+  if (choices !== undefined && !choices.includes(text)) {
+    throw new UserError(`--${name} must be one of ${choices.filter(Boolean).join(', ')}, not "${text}"`);
+  }
+  if (typeof value === 'number' && value < (atLeast ?? -Infinity)) {
+    const unit = type === 'duration' && atLeast !== 0 ? 'ms' : '';
+    throw new UserError(`--${name} must be at least ${atLeast}${unit}, not ${text}`);
+  }
+  return value;
+}
 
 /** Adds `flags` and `hidden` to a command; the help omits `hidden`. Call the returned getter after parsing. */
 export function addFlags(

@@ -1,6 +1,6 @@
 import { UserError } from '../../base/user-error.ts';
-import { type TableFlag, type FlagGroup } from './flag-table.ts';
-import { readFlag, type Flag, type FlagValue } from './flags.ts';
+import type { FlagGroup } from './flag-table.ts';
+import { readFlag, type Flag } from './flags.ts';
 
 /** A flag of the upstream component that has no effect in Kuorum. */
 export interface ForeignFlag {
@@ -55,23 +55,10 @@ export function acceptForeignFlag(flag: ForeignFlag, written: string, text: stri
   }
 }
 
-/** Parses the value of a flag from a component's flag table. Throws a UserError if the value is not allowed. */
-export function readTableFlag(flag: TableFlag, text: string): FlagValue {
-  const value = readFlag(flag, text);
-  if (flag.choices !== undefined && !flag.choices.includes(text)) {
-    const choices = flag.choices.filter((choice) => choice !== '').join(', ');
-    throw new UserError(`--${flag.name} must be one of ${choices}, not "${text}"`);
-  }
-  if (typeof value === 'number' && value < (flag.atLeast ?? -Infinity)) {
-    throw new UserError(`--${flag.name} must be at least ${flag.atLeast}, not ${text}`);
-  }
-  return value;
-}
-
 const indent = 6;
 
 /** Returns `  --name <type>` with the description below it. */
-function flagLines({ name, type, fallback, choices, text }: TableFlag): string {
+function flagLines({ name, type, fallback, choices, text }: Flag): string {
   const placeholder = type === 'boolean' ? '' : ` <${choices?.filter((each) => each !== '').join('|') ?? type}>`;
   const known = fallback === undefined || fallback === '' ? '' : ` (default ${fallback})`;
   return `  --${name}${placeholder}\n${' '.repeat(indent)}${text}${known}`;
