@@ -250,7 +250,7 @@ function validateTransitions(
   spec: PodSpec,
   path: string,
 ): FieldError[] {
-  if (spec.restartPolicy === 'Always' || mayRestartAllContainers(spec)) return [];
+  if (mayRestartAllContainers(spec)) return [];
   return each(before, path, (old, at) => {
     const ended = old.state?.terminated;
     if (!ended) return [];

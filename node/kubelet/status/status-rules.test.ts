@@ -16,6 +16,7 @@ const restartsAll: Partial<Container> = {
   restartPolicy: 'Never',
   restartPolicyRules: [{ action: 'RestartAllContainers', exitCodes: { operator: 'In', values: [42] } }],
 };
+const ownPolicies = (['Always', 'OnFailure', 'Never'] as const).map((restartPolicy) => ({ restartPolicy }));
 const pick = <T>(random: Random, ...choices: T[]): T => choices[random.below(choices.length)]!;
 
 function randomPod(random: Random): Pod {
@@ -24,7 +25,7 @@ function randomPod(random: Random): Pod {
   return pod({
     restartPolicy: pick(random, 'Always', 'OnFailure', 'Never'),
     initContainers: some('i', random.below(4), { restartPolicy: 'Always' }),
-    containers: some('c', 1 + random.below(2)),
+    containers: some('c', 1 + random.below(2), ...ownPolicies),
     ephemeralContainers: some('debug', random.below(2)).map(({ name }) => container(name)),
   });
 }
