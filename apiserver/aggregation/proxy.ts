@@ -6,7 +6,6 @@ import type { ObjectStore } from '../objects/object-store.ts';
 import type { RequestContext } from '../request/request-context.ts';
 import { forwardResponse, requestHeaders } from '../streams/forwarding.ts';
 import { passUpgrade } from '../streams/pass-upgrade.ts';
-import { requestTimeoutMsDefault } from '../request/request-deadline.ts';
 import { userHeaders, type RemoteConnections } from './remote-connections.ts';
 import type { RemoteService } from './remote-services.ts';
 import { NoEndpoint, randomEndpoint } from './service-endpoint.ts';
@@ -63,7 +62,7 @@ export class ApiProxy {
         body: ctx.body.length > 0 ? ctx.body : null,
         headers: { ...requestHeaders(ctx), ...forwarded, ...userHeaders(ctx.user) },
         signal: ctx.signal,
-        timeoutMs: requestTimeoutMsDefault,
+        timeoutMs: 0, // the request's own deadline aborts `signal`
       });
       if (!forwardsRedirects && statusCode >= 300 && statusCode < 400 && headers['location']) {
         void body.dump();
