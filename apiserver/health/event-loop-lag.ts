@@ -31,7 +31,7 @@ function readCpuMs(): number {
 /** Calls `record` with how late a periodic timer fires. It samples often in a busy process, seldom in an idle one. */
 function watchLateness(record: (lateness: Lateness) => void): void {
   let cpuMs = readCpuMs();
-  let measuredMs = systemClock.monotonicMs();
+  let measuredMs = Infinity; // the first sample is not late: its timer waits for the next whole second
   const measure = (periodMs: number): void => {
     const nowMs = systemClock.monotonicMs();
     const lateMs = Math.max(0, nowMs - measuredMs - periodMs);
@@ -40,7 +40,7 @@ function watchLateness(record: (lateness: Lateness) => void): void {
     cpuMs = readCpuMs();
     record({ lateMs, ownMs: periodMs === busyPeriodMs ? Math.min(lateMs, cpuMs - before) : undefined });
   };
-  let before = { cpuMs, atMs: measuredMs };
+  let before = { cpuMs, atMs: systemClock.monotonicMs() };
   let busy: NodeJS.Timeout | undefined;
   inBackground(restingPeriodMs, () => {
     if (busy === undefined) measure(restingPeriodMs);
