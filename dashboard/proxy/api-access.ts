@@ -1,3 +1,4 @@
+import { builtInGroups } from '../../api/kinds/lookup.ts';
 import { systemClock } from '../../base/clock.ts';
 import { discoverResources } from '../../client/discovery.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
@@ -6,8 +7,6 @@ import { Transport } from '../../client/transport.ts';
 import { ApiError, type ClientConfig, type KubeClient, type ResourceRef } from '../../client/types.ts';
 import { kindId, type KindInfo } from '../../diagnosis/model/kinds.ts';
 
-/** API groups that end in `.k8s.io` or have no dot belong to Kubernetes. */
-const isBuiltIn = (group: string): boolean => !group.includes('.') || group.endsWith('.k8s.io');
 /** How long the list of kinds is cached. A new CustomResourceDefinition appears after this time at the latest. */
 const kindsMaxAgeMs = 10_000;
 
@@ -79,7 +78,7 @@ export class ApiAccess {
         resource,
         isNamespaced: namespaced,
         verbs,
-        isCustom: !isBuiltIn(group),
+        isCustom: !builtInGroups.has(group) && group !== 'metrics.k8s.io',
       }))
       .sort((a, b) => a.kind.localeCompare(b.kind, 'en') || a.group.localeCompare(b.group, 'en'));
     return this.#known;

@@ -2,7 +2,7 @@ import { createServer as createHttpsServer, type Server } from 'node:https';
 import { connect, createServer, type Server as NetServer } from 'node:net';
 import type { FastifyInstance } from 'fastify';
 import { systemClock } from '../../../base/clock.ts';
-import { joinSockets } from '../../../base/net/join-sockets.ts';
+import { joinSockets, relayOptions } from '../../../base/net/join-sockets.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { metricsContentType } from '../../../base/metrics/metrics-text.ts';
@@ -66,8 +66,8 @@ export async function serveMetrics(
     return server;
   };
   const loops = [secure(monitors.controllers), secure(monitors.scheduler)] as const;
-  const apiServer = createServer({ allowHalfOpen: true }, (client) => {
-    joinSockets(client, connect({ host: '127.0.0.1', port: replica.apiPort, allowHalfOpen: true }));
+  const apiServer = createServer(relayOptions, (client) => {
+    joinSockets(client, connect({ host: '127.0.0.1', port: replica.apiPort, ...relayOptions }));
   });
   const servers: readonly (readonly [MonitoredPart, NetServer])[] = [
     ['kube-apiserver', apiServer],
