@@ -157,7 +157,8 @@ export const compileExpression = (expression: string, env: Environment, results:
   return exact.error === '' || erased === undefined ? exact : compileIn(expression, erased, results);
 };
 
-const erase = (type: CelType): CelType => {
+/** Returns the type that Kubernetes gives to a policy's variable. */
+export const erase = (type: CelType): CelType => {
   if (type.kind === 'opaque' || type.kind === 'struct' || type.kind === 'type') return dynType;
   return new CelType(type.kind, type.name, type.parameters.map(erase));
 };

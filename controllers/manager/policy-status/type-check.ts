@@ -1,5 +1,5 @@
 import { compile } from '../../../api/cel/cel.ts';
-import { environmentOf } from '../../../api/cel/admission-environment.ts';
+import { environmentOf, erase } from '../../../api/cel/admission-environment.ts';
 import type { Environment } from '../../../api/cel/environment.ts';
 import { shapeOf, structsOf, type SchemaNode } from '../../../api/cel/schema-shape.ts';
 import { dynType, type CelType } from '../../../api/cel/types.ts';
@@ -40,7 +40,7 @@ function checkerFor(
   };
   for (const { name, expression } of policy.spec?.variables ?? []) {
     const compiled = compile(expression, environment());
-    variables.set(name, 'error' in compiled ? dynType : compiled.type);
+    variables.set(name, 'error' in compiled ? dynType : erase(compiled.type));
   }
   const env = environment();
   return (expression) => {
