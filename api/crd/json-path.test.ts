@@ -14,7 +14,7 @@ const object = {
 
 const rows: [string, unknown[]][] = [
   ['.items[0].n', [1]],
-  ['.items[-1].n', [3]],
+  ['.items[-1].n ', [3]],
   ['.items[*].n', [1, 2, 3]],
   ['.items[1:].n', [2, 3]],
   ['.metadata.labels.a\\.b/c', ['x']],

@@ -75,7 +75,8 @@ function bracketEnd(text: string, start: number): number {
 }
 
 /** Returns undefined if the path is invalid. */
-export function parseJsonPath(text: string): JsonPath | undefined {
+export function parseJsonPath(written: string): JsonPath | undefined {
+  const text = written.trimEnd();
   const steps: Step[] = [];
   let at = 0;
   while (at < text.length) {
