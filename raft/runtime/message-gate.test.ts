@@ -4,9 +4,9 @@ import { MessageGate } from './message-gate.ts';
 const mebibyte = 1024 * 1024;
 const commit = 100;
 
-function admits({ bytes = 0, queued = 0, applied = commit, entries = [{}] }) {
+function admits({ bytes = 0, queued = 0, applied = commit, entries = [{} as never] }) {
   const gate = new MessageGate({
-    raw: { role: 'follower', status: () => ({ commit }) },
+    raw: { role: 'follower', status: () => ({ commit }) as never },
     stateMachine: {},
     window: { bytes },
     wal: { queued },

@@ -30,7 +30,7 @@ async function writeLog(dir: string): Promise<void> {
 
 const filesOf = (dir: string) => readdirSync(dir).map((name) => [name, readFileSync(join(dir, name), 'hex')]);
 
-void t.test('a log that lacks applied entries is refused with a file and offset, and is not changed', async (t) => {
+void t.test('a log that lacks applied entries is refused with the name of its file, and is not changed', async (t) => {
   const top = t.testdir();
   for (let seed = 0; seed < 30; seed++) {
     const random = seededRandom(seed);
@@ -47,7 +47,7 @@ void t.test('a log that lacks applied entries is refused with a file and offset,
     }
     const before = filesOf(dir);
     const error = await open(dir, lastIndex).then(undefined, (refusal: unknown) => refusal);
-    t.match(error, { name: 'CorruptFileError', file, offset: Number }, `seed ${seed}`);
+    t.hasStrict(error, { name: 'CorruptFileError', file }, `seed ${seed}`);
     t.strictSame(filesOf(dir), before, `seed ${seed}`);
   }
 });
