@@ -14,7 +14,7 @@ export interface Grant {
 /** Computes the earliest possible expiry of each lease in a history. */
 export class LeaseTimes {
   readonly #grants = new Map<LeaseName, Grant[]>();
-  readonly #keptUntil = new Map<LeaseName, Time>();
+  readonly #renewals = new Map<LeaseName, { readonly answered: Time; readonly until: Time }[]>();
 
   constructor(history: Pick<History, 'operations' | 'unitsPerSecond'>) {
     const { unitsPerSecond } = history;
@@ -22,8 +22,8 @@ export class LeaseTimes {
       const { request, outcome, call } = operation;
       if (request.kind === 'lease-keep-alive' && outcome.status === 'ok' && 'ttlSeconds' in outcome.response) {
         const until = call + outcome.response.ttlSeconds * (unitsPerSecond ?? 0);
-        if (until > Math.max(call, this.#keptUntil.get(request.lease) ?? call))
-          this.#keptUntil.set(request.lease, until);
+        if (until > call)
+          this.#renewals.getOrInsert(request.lease, []).push({ answered: operation.return ?? Infinity, until });
       }
       if (request.kind !== 'lease-grant' || !mayBeApplied(outcome)) continue;
       const answered =
@@ -44,9 +44,19 @@ export class LeaseTimes {
     return this.#grants.get(lease) ?? [];
   }
 
-  /** Returns the time until which keep-alives protect the lease's keys. They count only if its id was granted once. */
-  keptUntil(lease: LeaseName): Time {
-    return this.of(lease).length > 1 ? -Infinity : (this.#keptUntil.get(lease) ?? -Infinity);
+  /**
+   * Returns the time until which keep-alives protect the lease. Only those answered before `before` count, and only if
+   * the lease's id was granted once.
+   */
+  keptUntil(lease: LeaseName, before = Infinity): Time {
+    if (this.of(lease).length > 1) return -Infinity;
+    const renewals = (this.#renewals.get(lease) ?? []).filter(({ answered }) => answered < before);
+    return renewals.reduce((latest, { until }) => Math.max(latest, until), -Infinity);
+  }
+
+  /** Returns the earliest time at which the store can have applied the expiry of a grant. */
+  expiryEarliest({ lease, endEarliest }: Grant): Time {
+    return Math.max(endEarliest, this.keptUntil(lease));
   }
 
   mayHaveEnded(lease: LeaseName, until: Time): boolean {

@@ -125,6 +125,7 @@ export class Refusals {
   #certainlyAlive(lease: LeaseName, operation: Operation): boolean {
     const end = operation.return ?? Infinity;
     if (this.#revokes.get(lease)?.some((revoke) => revoke.call <= end && revoke !== operation)) return false;
+    if (this.#leases.keptUntil(lease, operation.call) > end) return true;
     return this.#leases.of(lease).some((grant) => isOver(grant.operation, operation) && grant.endEarliest > end);
   }
 

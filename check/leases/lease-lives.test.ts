@@ -1,6 +1,6 @@
 import t from 'tap';
 import { checkHistory } from '../index.ts';
-import type { Event, Kv, Operation, Request, Response, RevisionRecord } from '../history.ts';
+import type { Event, History, Kv, Operation, Request, Response, RevisionRecord } from '../history.ts';
 
 const second = 1000;
 const kv = (lease: string): Kv => ({ key: 'a', value: '1', createRevision: 2, modRevision: 2, version: 1, lease });
@@ -75,3 +75,47 @@ for (const [name, { operations, end, says }] of Object.entries(cases)) {
     t.end();
   });
 }
+
+const textsOf = (history: History, searchOperationsMax = 0): string =>
+  checkHistory({ ...history, unitsPerSecond: second }, { searchOperationsMax })
+    .violations.map(({ text }) => text)
+    .join('\n');
+
+void t.test('a lease without keys must exist for one TTL after a keep-alive', (t) => {
+  const refused = (call: number): Operation => ({
+    ...ok(call, write.request, { kind: 'put', revision: 1 }),
+    outcome: { status: 'error', error: 'lease-not-found' },
+  });
+  const expired = (call: number): Operation =>
+    ok(call, { kind: 'lease-keep-alive', lease: '7' }, { kind: 'lease-keep-alive', ttlSeconds: 0, revision: 1 });
+  const after = (...operations: Operation[]): History => ({
+    operations: [grant, keepAlive(1500), ...operations],
+    revisions: [],
+  });
+  t.match(textsOf(after(expired(3494))), /lease 7 is reported as gone/);
+  t.match(textsOf(after(refused(3494))), /missing lease \(7\)/);
+  t.equal(textsOf(after(expired(3495), refused(3495)), 10), '');
+  t.equal(textsOf(after(revoke(2500, 1), expired(2600), refused(2700)), 10), '', 'a revocation ends it sooner');
+  t.equal(textsOf(after(expired(3600), keepAlive(3700)), 10), '', 'a new leader may renew an expired lease');
+  t.match(textsOf(after(keepAlive(3600), refused(3601)), 10), /no order of the operations/);
+  t.end();
+});
+
+void t.test('a put must not use a lease that has ended', (t) => {
+  const again: Event = { type: 'put', kv: { ...kv('7'), createRevision: 4, modRevision: 4 } };
+  const after = (...operations: Operation[]): History => ({
+    operations: [grant, write, ...operations, ok(9000, write.request, { kind: 'put', revision: 4 })],
+    revisions: [
+      { revision: 2, time: 22, events: [put] },
+      { revision: 3, time: 6000, events: [gone] },
+      { revision: 4, time: 9002, events: [again] },
+    ],
+  });
+  const unanswered = (request: Request): Operation => ({ ...revoke(5000, 3), request, outcome: { status: 'unknown' } });
+  const says = /revision 3 .* ended lease 7, but revision 4 attaches a key to it/;
+  t.match(textsOf(after()), says);
+  t.match(textsOf(after(unanswered({ kind: 'lease-revoke', lease: '7' }))), says);
+  t.equal(textsOf(after(unanswered({ kind: 'delete', key: 'a' }))), '', 'a delete explains revision 3');
+  t.equal(textsOf(after(unanswered(grant.request))), '', 'the lease may have been granted again');
+  t.end();
+});

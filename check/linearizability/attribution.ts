@@ -35,7 +35,7 @@ export function attribute(
   const unclaimed: number[] = [];
   for (let r = timeline.first + 1; r <= timeline.last; r++) if (!claims.has(r)) unclaimed.push(r);
   if (unclaimed.length === 0) return;
-  const index = new CandidateIndex(operations, leases);
+  const index = new CandidateIndex(timeline, operations, leases);
   const options = new Map<number, readonly Candidate[]>();
   for (const r of unclaimed) {
     const deadline = seen[r - timeline.first] ?? Infinity;
@@ -106,10 +106,14 @@ class CandidateIndex {
   readonly #byKey = new Map<Key, Candidate[]>();
   readonly #anyKey: Candidate[] = [];
   readonly #ends = new Map<LeaseName, Candidate[]>();
+  /** for each lease, the last revision that put a key with it */
+  readonly #lastUses = new Map<LeaseName, number>();
   readonly #leases: LeaseTimes;
 
-  constructor(operations: readonly Operation[], leases: LeaseTimes) {
+  constructor(timeline: Timeline, operations: readonly Operation[], leases: LeaseTimes) {
     this.#leases = leases;
+    for (let r = timeline.first + 1; r <= timeline.last; r++)
+      for (const { type, kv } of timeline.events(r)) if (type === 'put') this.#lastUses.set(kv.lease, r);
     for (const operation of operations) {
       const { request, outcome, call: earliest } = operation;
       if (outcome.status !== 'unknown') continue;
@@ -129,7 +133,17 @@ class CandidateIndex {
       earliest <= deadline && operation !== undefined && causes(before, operation, events);
     const named = this.#byKey.get(events[0]?.kv.key ?? '') ?? [];
     const found = [...named.filter(fits), ...this.#anyKey.filter(fits)];
-    return [...found, ...this.#leaseEnds(timeline, revision).filter(({ earliest }) => earliest <= deadline)];
+    const expiries = this.#leaseEnds(timeline, revision).filter(({ earliest }) => earliest <= deadline);
+    return [...found, ...expiries].filter(({ operation, lease }) => {
+      const ended = operation?.request.kind === 'lease-revoke' ? operation.request.lease : lease;
+      return ended === undefined || this.useAfter(ended, revision) === undefined;
+    });
+  }
+
+  /** Returns a later revision that puts a key with the lease, which proves that `revision` did not end the lease. */
+  useAfter(lease: LeaseName, revision: number): number | undefined {
+    const last = this.#lastUses.get(lease) ?? 0;
+    return last > revision && this.#leases.of(lease).length === 1 ? last : undefined;
   }
 
   /** If this revision deletes exactly the keys of one lease, returns one expiry candidate per grant of that lease. */
@@ -143,10 +157,10 @@ class CandidateIndex {
     let ends = this.#ends.get(lease);
     if (ends === undefined) {
       const grants = this.#leases.of(lease);
-      // a lease that was granted before the history began may expire at any time
+      // a lease without a recorded grant may expire at any time
       ends =
         grants.length > 0
-          ? grants.map(({ endEarliest }) => ({ lease, earliest: Math.max(endEarliest, this.#leases.keptUntil(lease)) }))
+          ? grants.map((grant) => ({ lease, earliest: this.#leases.expiryEarliest(grant) }))
           : [{ lease, earliest: -Infinity }];
       this.#ends.set(lease, ends);
     }
@@ -178,9 +192,10 @@ function unexplained(
     (operation) => isWrite(operation.request) && causes(timeline.view(revision - 1), operation, events),
   );
   const lease = index.earlyEnd(timeline, revision);
+  const use = lease === undefined ? undefined : index.useAfter(lease, revision);
   if (culprit === undefined) {
-    const text =
-      lease === undefined ? 'was made by no operation of the history' : `ended lease ${lease} before its TTL was over`;
+    const why = use === undefined ? ' before its TTL was over' : `, but revision ${use} attaches a key to it`;
+    const text = lease === undefined ? 'was made by no operation of the history' : `ended lease ${lease}${why}`;
     return { text: `${what} ${text}`, operations: [] };
   }
   const { outcome } = culprit;

@@ -227,12 +227,14 @@ export function timedOperations(history: History): Timed<ModelOperation>[] {
     } else timed.push({ op, call, return: op.return ?? Infinity });
   }
   let id = 0;
-  for (const { lease, endEarliest: call } of new LeaseTimes(history).all()) {
+  const leases = new LeaseTimes(history);
+  for (const grant of leases.all()) {
+    const call = leases.expiryEarliest(grant);
     const op: ModelOperation = {
       id: --id,
       client: -1,
       call,
-      request: { kind: 'lease-end', lease },
+      request: { kind: 'lease-end', lease: grant.lease },
       outcome: { status: 'unknown' },
     };
     timed.push({ op, call });

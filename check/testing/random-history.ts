@@ -105,6 +105,8 @@ class RandomRun {
     const answer = this.store.apply(request, this.time);
     if ('error' in answer) return { status: 'error', error: answer.error };
     if (answer.kind === 'lease-grant') this.#leaseEnds.set(answer.lease, this.time + answer.ttlSeconds * 10);
+    if (request.kind === 'lease-keep-alive' && answer.kind === 'lease-keep-alive' && answer.ttlSeconds > 0)
+      this.#leaseEnds.set(request.lease, this.time + answer.ttlSeconds * 10);
     return { status: 'ok', response: answer };
   }
 
