@@ -14,8 +14,8 @@ const convergeMs = 30_000;
 const readMs = 20_000;
 
 /**
- * Waits until all members have applied the same revision, and returns their hashes. After a timeout, it reports a
- * problem, and returns the hashes of the members that answer.
+ * Waits until all members have the same revision and compact revision, because only then are their hashes comparable.
+ * After a timeout, it reports a problem, and returns the hashes of the members that answer.
  */
 export async function memberStates(cluster: LoadedCluster): Promise<{ states: MemberState[]; problems: string[] }> {
   const clients = cluster.layout.replicas.map((replica) => new StoreClient(cluster.layout, replica));
@@ -25,9 +25,11 @@ export async function memberStates(cluster: LoadedCluster): Promise<{ states: Me
     while (performance.now() < deadline) {
       try {
         const states = await Promise.all(clients.map((client) => stateOf(client)));
-        const revisions = new Set(states.map(({ revision }) => revision));
-        if (revisions.size === 1) return { states, problems: [] };
-        problem = states.map(({ member, revision }) => `${member} at ${revision}`).join(', ');
+        const positions = states.map(
+          ({ revision, compactRevision }) => `${revision} (compacted to ${compactRevision})`,
+        );
+        if (new Set(positions).size === 1) return { states, problems: [] };
+        problem = states.map(({ member }, i) => `${member} at ${positions[i]}`).join(', ');
       } catch (error) {
         problem = messageOf(error);
       }
@@ -35,7 +37,7 @@ export async function memberStates(cluster: LoadedCluster): Promise<{ states: Me
     }
     const settled = await Promise.allSettled(clients.map((client) => stateOf(client)));
     const states = settled.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
-    return { states, problems: [`members did not reach the same revision within ${convergeMs / 1000} s: ${problem}`] };
+    return { states, problems: [`members did not reach the same revisions within ${convergeMs / 1000} s: ${problem}`] };
   } finally {
     for (const client of clients) client.close();
   }
