@@ -1,9 +1,9 @@
 /** Benchmarks a cluster that we did not start. The run works in a new namespace, and must leave no objects behind. */
 import { parseQuantity, unitsOf } from '../../api/meta/quantity.ts';
 import type { SelfSubjectAccessReview } from '../../api/types/authorization-v1.ts';
+import { unlessAborted, untilAborted } from '../../base/abort.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { timeoutSignal } from '../../base/time/timeout.ts';
 import { UserError } from '../../base/user-error.ts';
 import { isForbidden, isNotFound } from '../../client/api-errors.ts';
 import { configMaps, namespaces, pods, resourcePath, resourceQuotas } from '../../client/resources.ts';
@@ -64,16 +64,10 @@ async function checkNamespace(client: KubeClient, namespace: string, rounds: num
 }
 
 async function deleteNamespace(client: KubeClient, name: string, signal: AbortSignal): Promise<void> {
-  const beginMs = systemClock.monotonicMs();
-  const waitMs = (): number => (signal.aborted ? interruptedMsMax : deletionMsMax);
   const resource = client.resource(namespaces);
   // delete the pods and ConfigMaps too, in case the namespace cannot be deleted or no namespace controller runs
   const empty = (): Promise<unknown> =>
-    Promise.allSettled(
-      [pods, configMaps].map((ref) =>
-        client.request('DELETE', resourcePath(ref, name), undefined, timeoutSignal(waitMs())),
-      ),
-    );
+    Promise.allSettled([pods, configMaps].map((ref) => client.request('DELETE', resourcePath(ref, name))));
   try {
     await resource.delete(name);
   } finally {
@@ -84,11 +78,21 @@ async function deleteNamespace(client: KubeClient, name: string, signal: AbortSi
       () => true,
       (error: unknown) => !isNotFound(error),
     );
-  while (await isThere()) {
-    if (systemClock.monotonicMs() - beginMs > waitMs())
-      throw new Error(`it is still terminating after ${waitMs() / 1000} s`);
-    await sleep(pollMs);
-  }
+  while (await isThere()) await sleep(pollMs, systemClock, signal);
+}
+
+/** Gives up after `deletionMsMax`, or `interruptedMsMax` after `interrupt` aborts. */
+async function deleteInTime(client: KubeClient, name: string, interrupt: AbortSignal): Promise<void> {
+  const deadline = new AbortController();
+  const { signal } = deadline;
+  const giveUpAfter = (ms: number): Promise<void> =>
+    sleep(ms, systemClock, signal).then(
+      () => deadline.abort(new Error(`its deletion did not finish within ${ms / 1000} s`)),
+      () => {},
+    );
+  void giveUpAfter(deletionMsMax);
+  void untilAborted(interrupt).then(() => giveUpAfter(interruptedMsMax));
+  await unlessAborted(deleteNamespace(client.scoped!(signal), name, signal), signal).finally(() => deadline.abort());
 }
 
 /** Checks the user's permissions, and creates no objects. Returns a function that measures the cluster. */
@@ -124,7 +128,7 @@ export async function prepareForeignCluster(
       } finally {
         warnOfThrottling(run, target, side);
         progress(`deleting the namespace ${namespace}`);
-        await deleteNamespace(client, namespace, signal).catch((error: unknown) =>
+        await deleteInTime(client, namespace, signal).catch((error: unknown) =>
           run.leave(`the namespace ${namespace}`, error),
         );
       }

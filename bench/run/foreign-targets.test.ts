@@ -24,7 +24,7 @@ type Answer = readonly [code: number, body?: object, headers?: Record<string, st
  * Starts an API server that allows everything, unless `answer` says otherwise.
  * Requests are recorded as strings such as `POST configmaps`.
  */
-async function startApi(t: Test, answer: (request: string, body: string) => Answer | undefined) {
+async function startApi(t: Test, answer: (request: string, body: string) => Answer | 'never' | undefined) {
   const requests: string[] = [];
   const respond = async (incoming: IncomingMessage, response: ServerResponse): Promise<void> => {
     const body = await text(incoming);
@@ -33,7 +33,9 @@ async function startApi(t: Test, answer: (request: string, body: string) => Answ
     requests.push(request);
     const usual: Answer =
       request === 'GET namespaces' ? [404] : [200, { items: [], metadata: {}, status: { allowed: true } }];
-    const [code, object = {}, headers] = answer(request, body) ?? usual;
+    const chosen = answer(request, body) ?? usual;
+    if (chosen === 'never') return;
+    const [code, object = {}, headers] = chosen;
     response.writeHead(code, { 'content-type': 'application/json', ...headers }).end(JSON.stringify(object));
   };
   const server = createServer((incoming, response) => void respond(incoming, response).catch(() => response.destroy()));
@@ -82,6 +84,22 @@ void t.test('the first refusal ends the load, and the namespace is deleted', asy
   );
   t.equal(requests.filter((request) => request === 'POST configmaps').length, 64, 'no call starts after the refusal');
   t.equal(requests.includes('DELETE namespaces'), true);
+});
+
+void t.test('Ctrl-C shortens the wait for a deletion that is already running', async (t) => {
+  const interrupt = new AbortController();
+  const { config } = await startApi(t, (request) => {
+    if (request !== 'DELETE configmaps') return undefined;
+    interrupt.abort();
+    return 'never';
+  });
+  const { after } = systemClock;
+  t.capture(systemClock, 'after', (ms: number, action: () => void) => after(ms === 10_000 ? 0 : ms, action));
+  const run = new BenchRun({ durationMs: 100, rounds: 1, signal: interrupt.signal, progress() {} }, 0);
+  await (
+    await prepareForeignCluster(run, config, 'pause', [])
+  )();
+  t.match(run.warnings.join(), /^Not removed: the namespace .* within 10 s$/);
 });
 
 void t.test('after a 429 all connections wait for Retry-After, but a very long delay fails the call', async (t) => {
