@@ -3,7 +3,15 @@
  * Each benchmark lists its flags at the top of its file. The benchmarks used by `npm run figures` also take `--out
  * FILE`, which saves the results of every round.
  */
+import { spawnSync } from 'node:child_process';
+import { accessSync, closeSync, constants, existsSync, mkdtempSync, openSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { messageOf } from '../../base/message-of.ts';
+import { endSignals } from '../../base/system/end-signals.ts';
+import { killDescendantsOnExit } from '../../base/system/kill-descendants.ts';
 import { refuseUsage } from '../../base/testing/script-flags.ts';
+import { kuorumProgram } from '../../testing/local-cluster.ts';
 import { measurements } from './figures/measurements.ts';
 
 const benchmarks: Readonly<Record<string, string>> = {
@@ -22,6 +30,34 @@ const benchmarks: Readonly<Record<string, string>> = {
   machines: 'cluster/between-machines.ts',
 };
 
+const interrupted = 130;
+
+function writableFile(path: string): string {
+  try {
+    if (existsSync(path)) closeSync(openSync(path, 'r+'));
+    else accessSync(`${dirname(path)}/`, constants.W_OK);
+  } catch (error) {
+    refuseUsage(`cannot write --out ${path}: ${messageOf(error)}`);
+  }
+  return path;
+}
+
+/** Makes the benchmark's processes and temporary folders end with this process, also after Ctrl-C or an error. */
+function cleanUpOnExit(): void {
+  const folder = mkdtempSync(join(tmpdir(), 'kb-')); // a short name, because the paths of unix sockets are limited
+  process.env['TMPDIR'] = folder;
+  killDescendantsOnExit(interrupted);
+  for (const signal of endSignals) process.on(signal, () => process.exit(interrupted));
+  process.on('exit', () => {
+    // a cluster may have containers and mounts, which only `kuorum reset` removes
+    for (const cluster of readdirSync(folder).filter((entry) => entry.startsWith('kuorum-e2e-'))) {
+      const { command, args, env } = kuorumProgram(['reset', '--data-dir', join(folder, cluster)]);
+      spawnSync(command, args, { env: { ...process.env, ...env } });
+    }
+    rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
+  });
+}
+
 const isNamed = process.argv[2]?.startsWith('-') === false;
 const [name = 'store'] = isNamed ? process.argv.splice(2, 1) : [];
 const file = benchmarks[name];
@@ -32,5 +68,6 @@ if (!isNamed && process.argv.includes('--help')) console.log(`npm run bench -- N
 const isOfFigures = Object.values(measurements).some((args) => args.startsWith(`${name} `));
 const outAt = process.argv.indexOf('--out');
 if (outAt > 0 && isOfFigures)
-  process.env['KUORUM_BENCH_OUT'] = process.argv.splice(outAt, 2)[1] ?? refuseUsage('--out needs a file');
+  process.env['KUORUM_BENCH_OUT'] = writableFile(process.argv.splice(outAt, 2)[1] ?? refuseUsage('--out needs a file'));
+cleanUpOnExit();
 await import(`./${file}`);

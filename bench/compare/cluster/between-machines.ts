@@ -5,6 +5,7 @@
  *
  *   npm run bench -- machines [--vxlan] [--seconds 5] [--turns 5]
  */
+import { rmSync } from 'node:fs';
 import { scriptFlags } from '../../../base/testing/script-flags.ts';
 import { sleep } from '../../../base/clock.ts';
 import { shellQuote } from '../../../base/text/shell-quote.ts';
@@ -65,7 +66,8 @@ const write = () => new Promise((done) =>
   process.exit();
 })();`;
 
-const { machines, stop } = await startMachines('a', 'b', 'c');
+const { machines, folder, stop } = await startMachines('a', 'b', 'c');
+process.on('exit', () => rmSync(folder, { recursive: true, force: true, maxRetries: 5 })); // it is not in TMPDIR
 const { a, b, c } = machines;
 const status = async (): Promise<ClusterStatus> => JSON.parse(await a.ok('kuorum status -o json')) as ClusterStatus;
 const term = async (): Promise<number> => Math.max(...(await status()).replicas.map((each) => each.term ?? 0));
