@@ -13,6 +13,8 @@ export interface Workload<Subject> {
   readonly inFlight: number;
   /** the calls per second at which latency is measured; absent if only throughput matters */
   readonly rate?: number;
+  /** replaces `rate`, and is not lowered for a slow subject */
+  readonly exactRate?: number | undefined;
   /** the maximum number of calls in one phase. Set for workloads whose calls add objects or revisions */
   readonly callsMax?: number;
   /** true to measure the first `callsMax` calls after the subject starts, without a warm-up or a time limit */
@@ -164,7 +166,7 @@ export async function measure<Subject extends Measurable>(
     }
     if (rate === undefined) return all.map(({ outcome }) => outcome);
     const highest = working().flatMap(({ outcome }) => outcome.rounds.map((one) => one.perSecond / eventsPerCall));
-    const perSecond = rateFor(rate, Math.min(...highest));
+    const perSecond = workload.exactRate ?? rateFor(rate, Math.min(...highest));
     for (let round = 0; round < rounds; round++) {
       await inTurn(async (one) => {
         const latency = latencyOf(await load(one, { perSecond }));

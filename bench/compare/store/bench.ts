@@ -11,7 +11,7 @@
  * `--quick` runs one round of the main workloads with phases of 1.5 s. With `--quick`, the million-key stores get just
  * 100,000 keys, and are measured only if `--only` names them.
  */
-import { scriptFlags } from '../../../base/testing/script-flags.ts';
+import { refuseUsage, scriptFlags } from '../../../base/testing/script-flags.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { workloadName, type Measurement } from '../../report/bench-result.ts';
 import { realEtcd } from '../api/control-plane.ts';
@@ -20,7 +20,13 @@ import { BenchRun } from '../../run/bench-run.ts';
 import { measureOwnStores } from '../../run/measure-stores.ts';
 import { versionOf } from '../../run/run-bench.ts';
 import { StoreProcesses } from '../../targets/store-processes.ts';
-import { furtherWorkloads, singleColdPuts, storeWorkloads, warmGenerator } from '../../workloads/store-workloads.ts';
+import {
+  furtherWorkloads,
+  singleColdPuts,
+  type StoreWorkload,
+  storeWorkloads,
+  warmGenerator,
+} from '../../workloads/store-workloads.ts';
 import { measureBigStore } from './big-store.ts';
 import { measureFloor } from './floor.ts';
 
@@ -48,9 +54,9 @@ const { values: flags } = scriptFlags(import.meta.url, {
 });
 const rounds = Number(flags.rounds ?? (flags.quick ? 1 : 5));
 const durationMs = Number(flags.seconds ?? (flags.quick ? 1.5 : 2)) * 1000;
+if (!(rounds >= 1 && durationMs > 0)) refuseUsage('--rounds and --seconds must be positive numbers');
 const withTls = { both: [false, true], on: [true], off: [false] }[flags.tls];
-if (withTls === undefined) throw new Error('--tls both|on|off');
-const etcd = flags.etcd ?? realEtcd();
+if (withTls === undefined) refuseUsage('--tls must be both, on or off');
 
 /** True if `--only` selects the workload. A singular matches too: `put, 1` selects `puts, 1 in flight`. */
 const isNamed = (name: string): boolean =>
@@ -62,18 +68,31 @@ const workloads = [...main, ...furtherWorkloads].filter((one) =>
   isWanted(workloadName({ ...one, workload: one.name }), main.includes(one)),
 );
 const hasBig = !flags['no-big'] && isWanted(bigName, false);
-if (workloads.length === 0 && !hasBig) throw new Error(`no workload has "${flags.only.join('" or "')}" in its name`);
+if (workloads.length === 0 && !hasBig) refuseUsage(`no workload has "${flags.only.join('" or "')}" in its name`);
 
+const etcd = flags.etcd ?? realEtcd();
 const results = new Results();
-const abort = new AbortController();
-for (const name of ['SIGINT', 'SIGTERM'] as const)
-  process.once(name, () => abort.abort(new Error(`interrupted by ${name}`)));
 
 async function compareWorkloads(): Promise<Measurement[]> {
   const onFloor = withTls!.includes(false) ? workloads.filter(({ name }) => name.endsWith('puts')) : [];
   const total = rounds * (withTls!.length * 2 * workloads.length + onFloor.length);
-  const run = new BenchRun({ durationMs, rounds: 1, signal: abort.signal, progress: console.log }, total);
+  const run = new BenchRun(
+    { durationMs, rounds: 1, signal: new AbortController().signal, progress: console.log },
+    total,
+  );
   const endMs = systemClock.monotonicMs() + Number(flags.minutes) * 60_000;
+  // the rate is part of a row's name, so later rounds and the baseline must use that of the first round
+  const atFirstRate = (list: readonly StoreWorkload[], hasTls: boolean): StoreWorkload[] =>
+    list.map((workload) => {
+      const first = run.measurements.find(
+        (one) =>
+          one.workload === workload.name &&
+          one.inFlight === workload.inFlight &&
+          one.hasTls === hasTls &&
+          one.latencyAtPerSecond !== undefined,
+      );
+      return { ...workload, exactRate: first?.latencyAtPerSecond };
+    });
   await warmGenerator();
   for (let round = 1, tookMs = 0; round <= rounds; round++) {
     const startedMs = systemClock.monotonicMs();
@@ -81,8 +100,9 @@ async function compareWorkloads(): Promise<Measurement[]> {
       console.log(`no time for round ${round}`);
       break;
     }
-    for (const hasTls of withTls!) await measureOwnStores(run, { sizes: [replicas], hasTls, etcd }, workloads);
-    if (onFloor.length > 0) await measureFloor(run, onFloor);
+    for (const hasTls of withTls!)
+      await measureOwnStores(run, { sizes: [replicas], hasTls, etcd }, atFirstRate(workloads, hasTls));
+    if (onFloor.length > 0) await measureFloor(run, atFirstRate(onFloor, false));
     tookMs = systemClock.monotonicMs() - startedMs;
   }
   return run.measurements;
@@ -90,7 +110,7 @@ async function compareWorkloads(): Promise<Measurement[]> {
 
 async function compareBigStores(): Promise<void> {
   for (const kind of ['kuorum', 'etcd'] as const) {
-    const group = await StoreProcesses.start(kind, replicas, { etcd, signal: abort.signal });
+    const group = await StoreProcesses.start(kind, replicas, { etcd });
     try {
       results.add(bigName, kind, await measureBigStore(group, flags.quick ? bigKeysQuick : bigKeys));
     } finally {
