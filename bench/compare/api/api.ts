@@ -6,7 +6,7 @@
  *     npm run bench -- api [--rounds 3] [--seconds 2] [--only PART-OF-NAME ...]
  */
 import { setMaxListeners } from 'node:events';
-import { scriptFlags } from '../../../base/testing/script-flags.ts';
+import { refuseUsage, scriptFlags } from '../../../base/testing/script-flags.ts';
 import { sleep } from '../../../base/clock.ts';
 import { loadKubeconfig } from '../../../client/kubeconfig.ts';
 import { measure } from '../../load/measure.ts';
@@ -35,6 +35,8 @@ const isWanted = (name: string): boolean => flags.only.some((part) => name.inclu
 const phases = { durationMs: Number(flags.seconds) * 1000, rounds: Number(flags.rounds) };
 // skip 'pod starts', because these control planes have no nodes
 const workloads = [...apiWorkloads, ...furtherWorkloads].filter(({ name }) => isWanted(name) && name !== 'pod starts');
+if (workloads.length === 0 && !isWanted('replicas'))
+  refuseUsage(`no workload has "${flags.only.join('" or "')}" in its name`);
 const results = new Results();
 setMaxListeners(0);
 

@@ -8,7 +8,7 @@
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { SourceMap, type SourceMapPayload } from 'node:module';
-import { scriptFlags } from '../../../base/testing/script-flags.ts';
+import { refuseUsage, scriptFlags } from '../../../base/testing/script-flags.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { generate } from '../../load/generate.ts';
 import { workloadName } from '../../report/bench-result.ts';
@@ -40,6 +40,7 @@ function pathOf(line: number, column: number): string {
 const chosen = [...storeWorkloads, ...furtherWorkloads]
   .map((workload) => ({ ...workload, name: workloadName({ ...workload, workload: workload.name }) }))
   .filter(({ name, isCold }) => !isCold && isWanted(name));
+if (chosen.length === 0) refuseUsage(`no workload has "${flags.only.join('" or "')}" in its name`);
 const group = await StoreProcesses.start('kuorum', 3);
 const found: Record<string, WorkloadProfile> = {};
 try {

@@ -4,7 +4,7 @@
  *
  *     npm run bench -- store-size [--only keys] [--etcd PROGRAM]
  */
-import { scriptFlags } from '../../../base/testing/script-flags.ts';
+import { refuseUsage, scriptFlags } from '../../../base/testing/script-flags.ts';
 import { numbered, repeat } from '../../load/generate.ts';
 import { cpuSeconds, residentBytes } from '../../load/process-usage.ts';
 import { StoreClient } from '../../targets/store-client.ts';
@@ -46,6 +46,8 @@ const growths: Record<string, Growth> = {
 const { values: flags } = scriptFlags(import.meta.url, {
   options: { only: { type: 'string' }, etcd: { type: 'string' } },
 });
+if (flags.only !== undefined && !Object.hasOwn(growths, flags.only))
+  refuseUsage(`--only must be one of ${Object.keys(growths).join(', ')}`);
 const usageOf = ({ process: { pid } }: StoreMember): object => ({
   'CPU s': cpuSeconds(pid!),
   MiB: Math.round(residentBytes(pid!) / 2 ** 20),
