@@ -1,6 +1,7 @@
 /**
  * Measures the event loop delay of a cluster's three replicas under load. It creates large CRDs, and then schedules
- * pods with anti-affinity, first with our scheduler and then with the real kube-scheduler. Run:
+ * pods with anti-affinity, first with our scheduler and then with the real kube-scheduler, which runs without its
+ * usual limit of 50 requests per second. Run:
  *
  *   npm run bench -- event-loop [--definitions 100] [--nodes 1000] [--pods 900]
  *
@@ -57,22 +58,27 @@ async function applyDefinitions(): Promise<Record<string, number>> {
 }
 
 const load = new PodsToSchedule(cluster.kubeconfig);
-const schedule = async (name: string, spec: object): Promise<number> =>
-  Math.round((await load.rateOf(name, Number(flags.pods), { ...podKinds['anti'], ...spec })) * 10) / 10;
+async function measureScheduler(name: string, namespace: string, spec: object): Promise<void> {
+  await load.reset(spec);
+  await measure(name, async () => {
+    const rate = await load.rateOf(namespace, Number(flags.pods), { ...podKinds['anti'], ...spec });
+    return { 'pods/s': Math.round(rate * 10) / 10 };
+  });
+}
 
-async function scheduleByReal(program: string): Promise<Record<string, number>> {
+async function measureReal(program: string): Promise<void> {
   const file = join(cluster.dataDir, 'kube-scheduler.json');
   const config = {
     apiVersion: 'kubescheduler.config.k8s.io/v1',
     kind: 'KubeSchedulerConfiguration',
-    clientConnection: { kubeconfig: cluster.kubeconfig },
+    clientConnection: { kubeconfig: cluster.kubeconfig, qps: 10_000, burst: 10_000 },
     leaderElection: { leaderElect: false },
     profiles: [{ schedulerName: realName }],
   };
   writeFileSync(file, JSON.stringify(config));
   const scheduler = new LoggedProcess(program, [`--config=${file}`, '--secure-port=0']);
   try {
-    return { 'pods/s': await schedule('real', { schedulerName: realName }) };
+    await measureScheduler(realName, 'real', { schedulerName: realName });
   } finally {
     await scheduler.stop();
   }
@@ -82,9 +88,9 @@ try {
   if (Number(flags.definitions) > 0) await measure('large definitions', applyDefinitions);
   if (Number(flags.pods) > 0) {
     await load.createNodes(Number(flags.nodes));
-    await measure('our scheduler', async () => ({ 'pods/s': await schedule('ours', {}) }));
+    await measureScheduler('our scheduler', 'ours', {});
     const real = findPeer(realName);
-    if (real !== undefined) await measure(realName, () => scheduleByReal(real));
+    if (real !== undefined) await measureReal(real);
   }
 } finally {
   await load.close();

@@ -29,6 +29,7 @@ const many = async (count: number, work: (i: number) => Promise<void>): Promise<
 
 export class PodsToSchedule {
   readonly #api: RestClient;
+  readonly #namespaces: string[] = [];
 
   constructor(kubeconfig: string) {
     this.#api = RestClient.of(kubeconfig, { connections: writers });
@@ -55,8 +56,22 @@ export class PodsToSchedule {
     });
   }
 
+  /**
+   * Gives each measurement the same conditions. It deletes all earlier pods, and waits until the scheduler binds a new
+   * one, which shows that the scheduler has started and has seen the deletions.
+   */
+  async reset(spec: Partial<PodSpec>): Promise<void> {
+    for (const namespace of this.#namespaces) {
+      const path = `/api/v1/namespaces/${namespace}/pods?gracePeriodSeconds=0`;
+      const { status, text } = await this.#api.request('DELETE', path);
+      if (status > 299) throw new Error(`${path}: ${status} ${text}`);
+    }
+    await this.rateOf(`probe-${this.#namespaces.length}`, 1, spec);
+  }
+
   /** Returns the rate in pods per second, measured from the creation of the first pod until the last one is bound. */
   async rateOf(namespace: string, count: number, spec: Partial<PodSpec>): Promise<number> {
+    this.#namespaces.push(namespace);
     await this.create('/api/v1/namespaces', { metadata: { name: namespace } });
     await this.create(`/api/v1/namespaces/${namespace}/serviceaccounts`, { metadata: { name: 'default' } });
     const beginMs = systemClock.monotonicMs();

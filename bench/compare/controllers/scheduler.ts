@@ -1,6 +1,6 @@
 /**
  * Measures how many pods per second our scheduler and the real kube-scheduler bind. They run one after the other, on
- * the same Kuorum API server.
+ * the same Kuorum API server. Each measurement starts with empty nodes and a running scheduler.
  *
  *   npm run bench -- scheduler [--nodes 1000] [--pods 900] [--kinds plain,spread,anti]
  *
@@ -41,6 +41,7 @@ await ControlPlane.with('kuorum', 3, async ({ kubeconfig }) => {
     const scheduler = new LoggedProcess(program, [...args, `--kubeconfig=${kubeconfig}`, '--leader-elect=false']);
     try {
       for (const kind of kinds) {
+        await load.reset({});
         const before = cpuSeconds(scheduler.pid);
         const namespace = `${kind}-${Object.keys(table).length}`;
         const rate = await load.rateOf(namespace, Number(flags.pods), podKinds[kind]!);
