@@ -6,7 +6,8 @@
  *
  * It measures our store and then etcd, with writes sent to the followers. With `--cluster`, two clients write
  * ConfigMaps through the balancer of `kuorum up`. The fault `disk` works only on our store, where it stalls the
- * leader's disk; the result is then the longest gap between two acknowledgements.
+ * leader's disk. After `disk` and `stop` the leader still acknowledges some writes, so the result is the longest gap
+ * between two acknowledgements.
  */
 import { scriptFlags } from '../../../base/testing/script-flags.ts';
 import { converged, faultLeader } from '../../../e2e/testing/outage.ts';
@@ -45,10 +46,10 @@ async function onStore(kind: StoreKind): Promise<void> {
     : StoreProcesses.start('kuorum', 3, fault === 'disk' ? ours : {}));
   const once = async (number: number): Promise<number> => {
     const afterMs = 700 + (number % 10) * 11; // vary when the fault strikes between two heartbeats
-    const durationMs = afterMs + (fault === 'disk' || fault === 'pause' || kind === 'etcd' ? 3000 : 300);
+    const durationMs = afterMs + (fault === 'kill' && kind === 'kuorum' ? 300 : 3000);
     const { failover, longestGapMs } = await failLeader(group, { fault, perSecond: 400, afterMs, durationMs });
     if (failover.outageMs === undefined || failover.lost > 0) throw new Error(JSON.stringify(failover));
-    return fault === 'disk' ? longestGapMs : failover.outageMs;
+    return fault === 'disk' || fault === 'stop' ? longestGapMs : failover.outageMs;
   };
   try {
     await tryRepeatedly(kind, once);
