@@ -55,6 +55,11 @@ export async function profileOf(pid: number, work: () => Promise<unknown>): Prom
       socket.send(JSON.stringify({ id, method, params }));
     });
   try {
+    const { result } = await call<{ result: { value: unknown } }>('Runtime.evaluate', { expression: 'process.pid' });
+    if (result.value !== pid)
+      throw new Error(
+        `cannot profile process ${pid}: process ${String(result.value)} holds the inspector's port, ${inspector}`,
+      );
     await call('Profiler.enable');
     await call('Profiler.setSamplingInterval', { interval: samplingUs });
     await call('Profiler.start');
