@@ -16,6 +16,7 @@ import type { KubeClient } from '../../../client/types.ts';
 import { placeCluster, type LocalCluster } from '../../../testing/local-cluster.ts';
 import { fillWithConfigMaps } from './fill.ts';
 import { latenessMetrics, latenessOf, worstMs, type Buckets } from './loop-delay.ts';
+import { rounded } from '../../load/measure.ts';
 import { componentPids, cpuSeconds, shareBytes } from '../../load/process-usage.ts';
 
 const { values: flags } = scriptFlags(import.meta.url, {
@@ -115,7 +116,6 @@ async function measure(nodes: number): Promise<Figures> {
   }
 }
 
-const rounded = (value: number): number => Number(value.toPrecision(3));
 const nodes = Number(flags.nodes);
 const times = Number(flags.times);
 const small = await measure(nodes);
