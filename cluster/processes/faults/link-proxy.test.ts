@@ -69,6 +69,15 @@ void t.test('a link in drop mode keeps connections open, and holds data until it
   t.strictSame([before.received, during.received], ['ab', 'c']);
 });
 
+void t.test('a link in drop mode keeps only its newest connections, as their clients may have left', async (t) => {
+  const { link, dial } = await setUp(t);
+  link.set('drop');
+  const clients: Client[] = [];
+  while (clients.length < 100) clients.push(await dial());
+  await until(() => clients.slice(0, -64).every(({ closed }) => closed));
+  t.notOk(clients.slice(-64).some(({ closed }) => closed));
+});
+
 void t.test('a link in delay mode keeps bytes in order, even across a switch to pass mode', async (t) => {
   const { link, dial } = await setUp(t);
   const client = await dial();

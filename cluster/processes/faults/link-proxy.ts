@@ -12,6 +12,8 @@ export type LinkMode = 'pass' | 'drop' | 'delay' | 'reset';
 
 /** The maximum number of bytes that a connection buffers. Beyond that, the sender waits. */
 const heldBytesMax = 1024 * 1024;
+/** A paused socket does not notice that its client has given up, so only this many of the newest ones are kept. */
+const waitingMax = 64;
 
 interface Held {
   readonly dueMs: number;
@@ -152,6 +154,7 @@ export class LinkProxy {
     if (this.#mode === 'reset') {
       socket.resetAndDestroy();
     } else if (this.#mode === 'drop') {
+      if (this.#waiting.size >= waitingMax) this.#waiting.values().next().value?.destroy();
       this.#waiting.add(socket);
       socket.on('close', () => this.#waiting.delete(socket));
     } else {
