@@ -138,6 +138,6 @@ export const describeMethods = (context: MemberContext): Method[] => [
     kind: 'unary',
     request: emptyCodec,
     response: jsonCodec,
-    handle: () => waitForCleanup(context, hashWaitMs).then(() => describe(context)),
+    handle: () => waitForCleanup(context, { timeoutMs: hashWaitMs }).then(() => describe(context)),
   },
 ];

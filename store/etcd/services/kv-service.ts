@@ -1,4 +1,4 @@
-import type { Method } from '../../../wire/grpc/server.ts';
+import type { CallContext, Method } from '../../../wire/grpc/server.ts';
 import type {
   CompactionRequest,
   DeleteRangeRequest,
@@ -68,16 +68,16 @@ async function readTxn(context: MemberContext, t: TxnRequest, call: Caller): Pro
   return context.auth.enabled ? context.auth.read(call, (access) => access.txn(t), act) : act();
 }
 
-async function compact(context: MemberContext, request: CompactionRequest, call: Caller): Promise<object> {
+async function compact(context: MemberContext, request: CompactionRequest, call: CallContext): Promise<object> {
   const result = await propose(context, call, { compact: request });
-  if (request.physical) await waitForCleanup(context);
+  if (request.physical) await waitForCleanup(context, call);
   return result;
 }
 
 const writing = (
   context: MemberContext,
   name: string,
-  handle: (context: MemberContext, request: never, call: Caller) => Promise<object>,
+  handle: (context: MemberContext, request: never, call: CallContext) => Promise<object>,
 ): Method =>
   unary<never, object>(
     context,

@@ -1,4 +1,4 @@
-import { GrpcError, grpcCode, type Method } from '../../../wire/grpc/server.ts';
+import { GrpcError, grpcCode, type CallContext, type Method } from '../../../wire/grpc/server.ts';
 import type {
   AlarmRequest,
   DowngradeRequest,
@@ -53,8 +53,8 @@ async function alarm(context: MemberContext, request: AlarmRequest, call: Caller
   return { alarms: alarmsOf(context.stateMachine.state, request.alarm) };
 }
 
-async function hashKv(context: MemberContext, request: HashKVRequest): Promise<object> {
-  await waitForCleanup(context);
+async function hashKv(context: MemberContext, request: HashKVRequest, call: CallContext): Promise<object> {
+  await waitForCleanup(context, call);
   const { hash, revision, compactRevision } = context.stateMachine.state.mvcc.hash(request.revision);
   return { hash, compactRevision, hashRevision: revision };
 }
@@ -73,14 +73,14 @@ export const maintenanceMethods = (context: MemberContext): Method[] => [
   unary(context, '/etcdserverpb.Maintenance/Alarm', async (request: AlarmRequest, call) =>
     withHeader(context, await alarm(context, request, call)),
   ),
-  unary(context, '/etcdserverpb.Maintenance/HashKV', async (request: HashKVRequest) =>
-    withHeader(context, await hashKv(context, request)),
+  unary(context, '/etcdserverpb.Maintenance/HashKV', async (request: HashKVRequest, call) =>
+    withHeader(context, await hashKv(context, request, call)),
   ),
-  unary(context, '/etcdserverpb.Maintenance/Hash', async () =>
-    withHeader(context, await hashKv(context, { revision: 0 })),
+  unary(context, '/etcdserverpb.Maintenance/Hash', async (_, call) =>
+    withHeader(context, await hashKv(context, { revision: 0 }, call)),
   ),
-  unary(context, '/etcdserverpb.Maintenance/Defragment', async () => {
-    await waitForCleanup(context);
+  unary(context, '/etcdserverpb.Maintenance/Defragment', async (_, call) => {
+    await waitForCleanup(context, call);
     if (!context.stateMachine.stopped) await context.stateMachine.compactBackend();
     return {};
   }),

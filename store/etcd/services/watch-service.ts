@@ -62,6 +62,8 @@ class WatchCall implements WatchOutlet {
   readonly #byWatcher = new Map<Watcher, Registered>();
   readonly #encoder: WatchResponseEncoder;
   #nextId = 0;
+  /** true until the client has read the last progress notifications */
+  #isProgressUnread = false;
 
   constructor(context: MemberContext, stream: Stream, encoder: WatchResponseEncoder) {
     this.#context = context;
@@ -72,7 +74,7 @@ class WatchCall implements WatchOutlet {
 
   async run(): Promise<void> {
     const { clock, limits, hub } = this.#context;
-    const stopProgress = clock.every(limits.watchProgressMs, () => this.#notifyProgress());
+    const stopProgress = clock.every(limits.watchProgressMs, () => void this.#notifyProgress());
     try {
       await unlessLeaderLost(this.#context, this.#stream, this.#receive());
     } finally {
@@ -201,7 +203,8 @@ class WatchCall implements WatchOutlet {
   }
 
   /** Sends a progress notification to each up-to-date watcher that asked for them and has had no recent events. */
-  #notifyProgress(): void {
+  async #notifyProgress(): Promise<void> {
+    if (this.#isProgressUnread) return;
     const { hub } = this.#context;
     for (const { id, watcher, progressNotify } of this.#byId.values()) {
       const quiet = !watcher.busy;
@@ -210,6 +213,9 @@ class WatchCall implements WatchOutlet {
         this.#stream.send({ header: headerOf(this.#context, hub.revision), watchId: id });
       }
     }
+    this.#isProgressUnread = true;
+    await this.#stream.drained();
+    this.#isProgressUnread = false;
   }
 }
 

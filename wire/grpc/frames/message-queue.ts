@@ -3,6 +3,8 @@ import { WaitingWriters } from '../../http2/waiting-writers.ts';
 
 /** the high-water mark: writers should wait while at least this many bytes are unread */
 const highBytes = 256 * 1024;
+/** about what a waiting message takes in memory besides its data; without it, empty messages would have no limit */
+const overheadBytes = 100;
 
 /**
  * Buffers the messages of a stream until its reader takes them.
@@ -28,14 +30,14 @@ export class MessageQueue<T> implements AsyncIterable<T>, AsyncIterator<T, undef
     return this.#items.length;
   }
 
-  /** The size of the waiting messages. */
+  /** The memory that the waiting messages take. */
   get bytes(): number {
-    return this.#bytes;
+    return this.#bytes + this.size * overheadBytes;
   }
 
   /** False if writers should wait for `drained`. */
   get hasRoom(): boolean {
-    return this.#ended || this.#bytes < highBytes;
+    return this.#ended || this.bytes < highBytes;
   }
 
   drained(): Promise<void> {
