@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import t from 'tap';
 import { systemClock, type Clock } from '../../base/clock.ts';
 import { listenUnix } from '../../base/net/unix-socket.ts';
+import { TestClock } from '../../base/testing/test-clock.ts';
 import { failureOf } from './dns-message.ts';
 import { ResolverConnection } from './resolver-connection.ts';
 
@@ -29,4 +30,18 @@ void t.test('an unanswered query times out with SERVFAIL, even if no other query
   await once(server, 'connection');
   for (const fire of timers) fire();
   t.strictSame(await Promise.race([answer, sleep(0, 'no answer')]), failureOf(query));
+});
+
+void t.test('a nameserver that does not read gets a limited backlog, then queries fail at once', async (t) => {
+  const clock = new TestClock();
+  const path = join(t.testdir(), 'resolver.sock');
+  const server = createServer({ pauseOnConnect: true }, (socket) => t.teardown(() => void socket.destroy()));
+  const remove = await listenUnix(server, path);
+  const resolver = new ResolverConnection(path, clock);
+  t.teardown(() => void (resolver.close(), remove(), server.close()));
+  const large = Buffer.concat([query, Buffer.alloc(60_000)]);
+  for (let i = 0; i < 100; i++) void resolver.ask(large);
+  await once(server, 'connection');
+  clock.advance(60_000);
+  t.strictSame(await Promise.race([resolver.ask(query), sleep(0, 'no answer')]), failureOf(query));
 });

@@ -7,6 +7,8 @@ import { failureOf, framed, idOf, messageReader, withId } from './dns-message.ts
 const timeoutMs = 10_000;
 /** The maximum number of pending queries. It must stay below the 65,536 possible query ids. */
 const queriesMax = 10_000;
+/** Queries that have timed out stay in the socket's buffer while the nameserver hangs. */
+const unsentBytesMax = 1024 * 1024;
 
 interface Pending {
   readonly query: Buffer;
@@ -28,7 +30,8 @@ export class ResolverConnection {
 
   /** Resolves with SERVFAIL if the connection closes, too many queries are pending, or the query times out. */
   ask(query: Buffer): Promise<Buffer> {
-    if (this.#pending.size >= queriesMax) return Promise.resolve(failureOf(query));
+    const isFull = this.#pending.size >= queriesMax || (this.#socket?.writableLength ?? 0) > unsentBytesMax;
+    if (isFull) return Promise.resolve(failureOf(query));
     do this.#next = (this.#next + 1) % 0x1_0000;
     while (this.#pending.has(this.#next));
     const id = this.#next;

@@ -1,10 +1,12 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import t from 'tap';
 import { usageRanges } from '../../../api/pods/usage-ranges.ts';
 import { silentLog } from '../../../base/log.ts';
 import { systemClock } from '../../../base/clock.ts';
+import { TestClock } from '../../../base/testing/test-clock.ts';
 import type { Summary } from '../stats/summary-types.ts';
 import { seriesMax, UsageHistory } from './usage-history.ts';
 import { UsageRing } from './usage-ring.ts';
@@ -99,4 +101,20 @@ void t.test('UsageHistory has a fixed size: it drops the containers that have be
   t.equal(series.length, seriesMax);
   t.notOk(series.some(({ pod }) => pod === 'old'));
   t.end();
+});
+
+void t.test('UsageHistory begins one read of a runtime that hangs, and stops without it', async (t) => {
+  const clock = new TestClock();
+  const { promise: begun, resolve: begin } = Promise.withResolvers<void>();
+  const { promise: hung, resolve: answer } = Promise.withResolvers<Summary>();
+  let reads = 0;
+  const read = () => (reads++, begin(), hung);
+  const history = new UsageHistory({ clock, log: silentLog, path: join(t.testdir(), 'history'), read });
+  history.start();
+  clock.advance(3_600_000);
+  await begun;
+  await history.stop();
+  answer(summary(1, []));
+  await sleep(0);
+  t.equal(reads, 1);
 });

@@ -85,29 +85,33 @@ export class UsageHistory {
   readonly #options: UsageHistoryOptions;
   readonly #series = new Map<string, Series>();
   #cancels: (() => void)[] = [];
-  #work: Promise<void> = Promise.resolve();
+  #fileWork: Promise<void> = Promise.resolve();
 
   constructor(options: UsageHistoryOptions) {
     this.#options = options;
   }
 
   start(): void {
-    const { clock, log } = this.#options;
-    const queue = (what: string, action: () => Promise<void>): void => {
-      this.#work = this.#work
+    const { clock, log, read } = this.#options;
+    const afterFileWork = (what: string, action: () => Promise<void>): Promise<void> =>
+      this.#fileWork
         .then(action)
         .catch((error: unknown) => log.debug({ error: messageOf(error) }, `could not ${what} the usage history`));
+    // a read hangs if the container runtime does, so nothing waits for it, and no second one begins
+    let updating: Promise<void> | undefined;
+    const update = (): void => {
+      updating ??= afterFileWork('update', async () => this.add(await read())).finally(() => (updating = undefined));
     };
-    queue('load', () => this.#load());
+    this.#fileWork = afterFileWork('load', () => this.#load());
     this.#cancels = [
-      clock.every(usageRanges.hour.periodMs, () => queue('update', async () => this.add(await this.#options.read()))),
-      clock.every(saveMs, () => queue('save', () => this.#save())),
+      clock.every(usageRanges.hour.periodMs, update),
+      clock.every(saveMs, () => void (this.#fileWork = afterFileWork('save', () => this.#save()))),
     ];
   }
 
   async stop(): Promise<void> {
     for (const cancel of this.#cancels) cancel();
-    await this.#work;
+    await this.#fileWork;
     await this.#save().catch(() => {}); // the folder may be gone
   }
 
