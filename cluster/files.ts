@@ -22,6 +22,7 @@ export {
   refuse,
   unusedData,
 } from './state/folders/refuse-folder.ts';
+export { takenNamesFault } from './state/folders/cluster-names.ts';
 export { pausedText, plainName, releasedName } from './state/layout/component-names.ts';
 export { kubeconfigPaths } from './state/kubeconfig/kubeconfig-place.ts';
 export {

@@ -29,7 +29,9 @@ import {
   hasOwnStore,
   layoutOf,
   parseClusterConfig,
+  refuse,
   saveState,
+  takenNamesFault,
 } from '../cluster/files.ts';
 import type { ClusterConfig, Layout } from '../cluster/files.ts';
 import {
@@ -102,6 +104,7 @@ class HostedCluster implements HostCalls {
   }
 
   async create(options: HostOptions): Promise<Place> {
+    refuse(takenNamesFault(options.dataDir));
     if (!findState(options.dataDir)) return this.#open(options);
     if (options.snapshot !== undefined) {
       throw new UserError(`${options.dataDir} has a cluster already, and only a new one can start from a snapshot`);

@@ -11,7 +11,7 @@ import { namesIn } from '../../state/folders/folder-content.ts';
 import { hasLog } from '../lost-replicas.ts';
 import { resolveDataDir, hasCluster, linkTarget } from '../../state/folders/linked-folder.ts';
 import { clusterFolderFault, refuse } from '../../state/folders/refuse-folder.ts';
-import { isOfCluster } from '../../state/layout/layout.ts';
+import { isOfCluster } from '../../state/folders/cluster-names.ts';
 import { loadState } from '../../state/layout/state.ts';
 import type { ReportProgress } from '../set-aside.ts';
 import { runningComponents } from '../../processes/processes.ts';

@@ -16,7 +16,7 @@ import { fenceRefusal } from '../recovery-fence.ts';
 import { replicaRoles } from '../replica-roles.ts';
 import { changeCluster } from './cluster-lock.ts';
 import { unfinishedWork } from './unfinished-work.ts';
-import { isOfCluster } from '../../state/layout/layout.ts';
+import { isOfCluster } from '../../state/folders/cluster-names.ts';
 import { loadState, saveState } from '../../state/layout/state.ts';
 
 t.setTimeout(300_000); // only to catch a hang; busy machines are slow

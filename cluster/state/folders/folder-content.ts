@@ -21,7 +21,7 @@ export type FolderContent = 'cluster' | 'member' | 'part' | 'etcd' | 'other';
  * file system.
  */
 const besideData =
-  /^\.|^(lost\+found|fixtures|pki|certs?|tls|ssl|conf|config|logs?|run)$|\.(crt|cer|pem|key|pub|csr|ya?ml|json|conf|cfg|ini|env|log|txt|md|sock|pid|addr|tmp)$|^lock\./;
+  /^\.|^(lost\+found|fixtures|pki|certs?|tls|ssl|conf|config|logs?|run)$|\.(crt|cer|pem|key|pub|csr|ya?ml|json|conf|cfg|ini|env|log|out|err|jsonl|txt|md|sock|pid|addr|tmp)$|^lock\./;
 
 export function namesIn(folder: string): string[] {
   try {

@@ -97,6 +97,31 @@ void t.test(
   },
 );
 
+void t.test("a cluster does not begin where it would overwrite or delete the user's files", (t) => {
+  const taken = [
+    'pki/ca.key',
+    'logs/app.log',
+    'run/start.sh',
+    'node-22/bin/node',
+    'kubeconfig',
+    'scheduler-config.yaml',
+  ];
+  for (const [i, file] of taken.entries()) {
+    const fault = clusterFolderFault(folder(`taken ${i}`, 'README.md', file));
+    t.ok(fault?.includes(`already contains ${file.split('/')[0]}, which`), file);
+  }
+  const accepted = [
+    folder('prepared', 'logs/', 'replica-1/lost+found/'),
+    folder('of the library', 'logs/cluster.log'),
+    folder('lost its state', 'pki/etcd-ca.crt', 'kubeconfig'),
+    folder('half joined', 'link/machine.key', 'pki/ca.crt'),
+    folder('deleted while running', 'logs/front.log'),
+    folder('own/.kuorum', 'pki/ca.key'),
+  ];
+  for (const dir of accepted) t.equal(clusterFolderFault(dir), undefined, dir);
+  t.end();
+});
+
 void t.test('a cluster may begin beside a folder that this user cannot enter', (t) => {
   const disk = folder('own disk', 'lost+found/');
   const closed = join(disk, 'lost+found');

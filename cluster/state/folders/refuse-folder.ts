@@ -5,6 +5,7 @@ import { restoringName } from '../../../base/files/data-folder.ts';
 import { isMissing } from '../../../base/files/is-missing.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { contentOf, etcdFolderOf, findAncestorWith, findSubfoldersWith, isOurLog, namesIn } from './folder-content.ts';
+import { takenNamesFault } from './cluster-names.ts';
 import { shellQuote } from '../../../base/text/shell-quote.ts';
 
 const namesShown = 3;
@@ -119,7 +120,7 @@ export function clusterFolderFault(folder: string): string | undefined {
   }
   const below = findSubfoldersWith(dir, 'cluster');
   if (below.length > 0) return `${dir} contains a cluster in a subfolder. Use ${below.join(' or ')}, or a new folder`;
-  return undefined;
+  return takenNamesFault(dir);
 }
 
 /**

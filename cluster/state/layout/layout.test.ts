@@ -2,7 +2,8 @@ import t from 'tap';
 import { parseClusterConfig } from '../config/cluster-config.ts';
 import { version } from '../../../base/version.ts';
 import { readFileSync } from 'node:fs';
-import { addressesAt, componentsOf, isOfCluster, layoutOf, podCidrOf } from './layout.ts';
+import { isOfCluster } from '../folders/cluster-names.ts';
+import { addressesAt, componentsOf, layoutOf, podCidrOf } from './layout.ts';
 
 void t.test('addressesAt counts from the first address of each range', (t) => {
   t.strictSame(addressesAt('10.95.0.0/24', 2), ['10.95.0.2']);

@@ -187,15 +187,3 @@ export const componentsOf = (layout: Layout): string[] => [
   ...layout.nodes.map((n) => n.name),
   ...(layout.fleet.length > 0 ? [fleetName] : []),
 ];
-
-/**
- * True if a file or folder with this name in the data directory belongs to the cluster. That includes the folders of
- * former nodes, and old replica data that was moved aside. All other files belong to the user.
- */
-export const isOfCluster = (name: string): boolean =>
-  /^((cluster|membership|healed|recovered|unfinished|merged|origin)\.json|kubeconfig(\.invalid)?|scheduler-config\.yaml)(\.\d+\.tmp)?$/.test(
-    name,
-  ) ||
-  /^(pki|link|logs|run|node-volumes|(replica|node)-\d+((\.restored)?\.deleted|\.restored|\.(removed|damaged|before-\w+)-\d{8}T\d{6}Z(-\d+)?(\.partial)?)?)$/.test(
-    name,
-  );

@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { makeFolderSync } from '../../../base/files/make-folder.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
 import { namesIn } from '../folders/folder-content.ts';
-import { isOfCluster } from '../layout/layout.ts';
+import { isOfCluster } from '../folders/cluster-names.ts';
 import { isProjectUnreachable, originOf } from './origin.ts';
 
 const ignoreAll = '# The files of a Kuorum cluster\n*\n';
