@@ -241,16 +241,21 @@ void t.test('leftovers of killed processes are deleted after a day', async (t) =
   const root = t.testdir({ store: { layers: {}, incoming: {} } });
   const layers = join(root, 'store', 'layers');
   const names = [`.${'a'.repeat(64)}.new-1`, `.${'b'.repeat(64)}.old-1`, 'c'.repeat(64), 'd'.repeat(64)];
-  for (const name of [...names, '../incoming/1']) await mkdir(join(layers, name));
+  const others = [`../incoming/${'e'.repeat(16)}`, '../incoming/photos', '.git'];
+  for (const name of [...names, ...others]) await mkdir(join(layers, name));
   const longAgo = new Date(1_000_000);
-  for (const name of [...names.slice(1, 3), '../incoming/1']) await utimes(join(layers, name), longAgo, longAgo);
+  for (const name of [...names.slice(1, 3), ...others]) await utimes(join(layers, name), longAgo, longAgo);
   const store = await ImageStore.open(join(root, 'store'));
-  t.strictSame((await readdir(layers)).sort(), [names[0], names[2], names[3]]);
-  t.strictSame(await readdir(join(root, 'store', 'incoming')), []);
+  t.strictSame((await readdir(layers)).sort(), [names[0], '.git', names[2], names[3]]);
+  t.strictSame(await readdir(join(root, 'store', 'incoming')), ['photos']);
   await writeFile(join(root, 'image.tar'), dockerArchive([{ image: makeImage([['a']]), tags: ['app'] }]));
   await store.load(join(root, 'image.tar'));
   await store.remove('app');
-  t.strictSame((await readdir(layers)).sort(), [names[0], names[3]], 'the next removal deletes an old orphaned layer');
+  t.strictSame(
+    (await readdir(layers)).sort(),
+    [names[0], '.git', names[3]],
+    'the next removal deletes an old orphaned layer',
+  );
 });
 
 void t.test('load explains why a file is not an image archive', async (t) => {
@@ -330,12 +335,12 @@ void t.test('prune deletes the remains of interrupted pulls, but not the files o
   for (const name of [`${orphan}`, `.${dead}.new-1`, `.${live}.new-1`])
     await mkdir(join(layers ?? '', name, 'files'), { recursive: true });
   await writeFile(join(leases ?? '', `layer-${live}`), 'owner');
-  for (const name of ['partial', 'growing']) await writeFile(join(incoming ?? '', name), '');
-  await utimes(join(incoming ?? '', 'partial'), 1000, 1000);
+  for (const name of [`${dead}`, `${live}`]) await writeFile(join(incoming ?? '', name), '');
+  await utimes(join(incoming ?? '', `${dead}`), 1000, 1000);
   await utimes(join(layers ?? '', `${orphan}`), 1000, 1000);
   await store.prune();
   t.strictSame(await readdir(layers ?? ''), [`.${live}.new-1`]);
-  t.strictSame(await readdir(incoming ?? ''), ['growing']);
+  t.strictSame(await readdir(incoming ?? ''), [live]);
 });
 
 void t.test('a running load has no file in the store that a kill would leave behind', async (t) => {

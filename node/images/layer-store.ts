@@ -11,6 +11,7 @@ import { runCommand, type AsRoot } from '../namespaces/as-root-of-user.ts';
 import { hexOf } from './digest.ts';
 import { ImageError, asImageError } from './image-error.ts';
 import { type LayerRules, type LowerLink, fileBytesMin } from './layer-entries.ts';
+import { isGeneratedName } from '../../base/files/generated-name.ts';
 import { abandonedIn } from './leftovers.ts';
 import { isHeld, withLease } from './lease.ts';
 import { copiesIdsOf, copyOriginals } from './lower-links.ts';
@@ -269,12 +270,12 @@ export class LayerStore {
    */
   async old(ageMs?: number): Promise<string[]> {
     const names = await abandonedIn(this.#folder, ageMs);
-    return names.filter((name) => !name.startsWith('.')).map((name) => `sha256:${name}`);
+    return names.filter((name) => isGeneratedName(name) && !name.startsWith('.')).map((name) => `sha256:${name}`);
   }
 
   /** Deletes unfinished folders that are older than a day. */
   async removeAbandoned(): Promise<void> {
-    const names = (await abandonedIn(this.#folder)).filter((name) => name.startsWith('.'));
+    const names = (await abandonedIn(this.#folder)).filter((name) => isGeneratedName(name) && name.startsWith('.'));
     await Promise.all(names.map((name) => this.#removeTree(join(this.#folder, name))));
   }
 

@@ -1,6 +1,7 @@
 import { readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { systemClock } from '../../base/clock.ts';
+import { isGeneratedName } from '../../base/files/generated-name.ts';
 
 /** The age at which a file counts as abandoned. No download or unpacking takes that long. */
 const abandonedMs = 24 * 60 * 60 * 1000;
@@ -14,5 +15,6 @@ export async function abandonedIn(folder: string, ageMs = abandonedMs): Promise<
 }
 
 export async function removeAbandoned(folder: string, ageMs?: number): Promise<void> {
-  for (const name of await abandonedIn(folder, ageMs)) await rm(join(folder, name), { recursive: true, force: true });
+  for (const name of (await abandonedIn(folder, ageMs)).filter(isGeneratedName))
+    await rm(join(folder, name), { recursive: true, force: true });
 }

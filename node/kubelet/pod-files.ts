@@ -4,6 +4,7 @@ import { allContainers } from '../../api/pods/containers.ts';
 import type { Container, Pod } from '../../api/types/core-v1.ts';
 import { systemClock } from '../../base/clock.ts';
 import { readNamesOrEmpty } from '../../base/system/read-or-empty.ts';
+import { isGeneratedName } from '../../base/files/generated-name.ts';
 import { removeFolder } from '../../base/files/remove-folder.ts';
 import type { ContainerStatus, Mount } from '../cri/types.ts';
 import { logPathOf } from './containers/container-config.ts';
@@ -173,7 +174,7 @@ export class PodFiles {
 
   /** Returns the uids of all pods with a folder or with logs here. */
   async uids(): Promise<string[]> {
-    const folders = await readNamesOrEmpty(join(this.#dataDir, 'pods'));
+    const folders = (await readNamesOrEmpty(join(this.#dataDir, 'pods'))).filter(isGeneratedName);
     const logs = await readNamesOrEmpty(join(this.#dataDir, 'logs', 'pods'));
     return [...folders, ...logs.flatMap((name) => /^[^_]+_[^_]+_([\w-]+)$/.exec(name)?.[1] ?? [])];
   }

@@ -1,5 +1,6 @@
 import { readFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { isGeneratedName } from '../../base/files/generated-name.ts';
 import { undefinedIfMissing } from '../../base/files/is-missing.ts';
 import { writeWhole } from '../../base/files/write-whole.ts';
 
@@ -22,7 +23,7 @@ export async function loadRecords(parent: string): Promise<{ records: unknown[];
     try {
       records.push(JSON.parse(text));
     } catch {
-      unfinished.push(id);
+      if (isGeneratedName(id)) unfinished.push(id);
     }
   }
   return { records, unfinished };

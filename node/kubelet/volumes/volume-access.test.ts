@@ -65,6 +65,12 @@ void t.test('every user can write to an emptyDir whose creation was interrupted'
   t.equal((await stat(await prepare())).mode & 0o777, 0o777);
 });
 
+void t.test("other users of the machine cannot enter a pod's folder with Secrets or tokens", async (t) => {
+  const context = { pod: podWith({}), podDir: join(await folderOf(t), 'pod') };
+  await prepareVolume(context as never, { name: 'v', projected: { sources: [] } });
+  t.equal((await stat(context.podDir)).mode & 0o007, 0);
+});
+
 void t.test('onlyUserOf returns a user only if all containers run as that user', (t) => {
   const as = (runAsUser: number) => ({ name: 'c', securityContext: { runAsUser } });
   t.equal(onlyUserOf(podWith({ containers: [as(5), as(5)] })), 5);

@@ -219,6 +219,8 @@ export async function prepareVolume(context: VolumeContext, volume: Volume): Pro
     throw new MissingSourceError(unsupported(volume));
   }
   await mkdir(folder, { recursive: true });
+  // hide Secrets from the machine's other users. A pod with its own user namespace may be mounted as one of them
+  if (context.pod.spec?.hostUsers !== false) await chmod(context.podDir, 0o750);
   const group = context.pod.spec?.securityContext?.fsGroup;
   // Use the same folder modes as Kubernetes: 0777 for a ConfigMap, and 1777 (as for a tmpfs) for the other types.
   // Containers mount these folders read-only, so they cannot write to them.

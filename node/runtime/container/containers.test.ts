@@ -45,13 +45,16 @@ void t.test('a lost container ends when the runtime finds it gone, and a later r
 });
 
 void t.test('a restart clears a container only if its record is absent or damaged, not if a read fails', async (t) => {
-  const folder = t.testdir({ absent: {}, empty: { 'record.json': '' }, unreadable: {} });
-  const file = join(folder, 'unreadable', 'record.json');
+  const absent = 'a'.repeat(64);
+  const empty = 'e'.repeat(64);
+  const unreadable = 'f'.repeat(64);
+  const folder = t.testdir({ [absent]: {}, [empty]: { 'record.json': '' }, [unreadable]: {}, 'not-ours': {} });
+  const file = join(folder, unreadable, 'record.json');
   symlinkSync(file, file);
   await t.rejects(loadRecords(folder), { code: 'ELOOP' });
   rmSync(file);
-  await saveRecord(join(folder, 'unreadable'), { id: 'a' });
-  t.strictSame(await loadRecords(folder), { records: [{ id: 'a' }], unfinished: ['absent', 'empty'] });
+  await saveRecord(join(folder, unreadable), { id: 'a' });
+  t.strictSame(await loadRecords(folder), { records: [{ id: 'a' }], unfinished: [absent, empty] });
 });
 
 void t.test('the runtime restarts although it cannot save what it finds, as on a full disk', async (t) => {
