@@ -37,8 +37,6 @@ async function optionsFrom(settings: Settings, log: Log): Promise<EtcdMemberOpti
   refuse(memberFolderFault(dataDir, options));
   const unused = unusedData(dataDir, options);
   if (unused !== undefined) log.warn({}, unused);
-  const walDir = values.optional('wal-dir');
-  if (walDir !== undefined) linkWalDir(dataDir, walDir);
   const clientTls = await tlsFrom(
     values,
     { prefix: '', urls: [...listenClientUrls, ...listenClientHttpUrls], dataDir },
@@ -49,6 +47,8 @@ async function optionsFrom(settings: Settings, log: Log): Promise<EtcdMemberOpti
     { prefix: 'peer-', urls: listenPeerUrls, dataDir },
     log.child({ port: 'peer' }),
   );
+  const walDir = values.optional('wal-dir');
+  if (walDir !== undefined) linkWalDir(dataDir, walDir);
   return { ...options, ...(clientTls && { clientTls }), ...(peerTls && { peerTls }), log };
 }
 

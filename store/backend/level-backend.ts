@@ -77,6 +77,7 @@ async function refuseOrphanedTables(directory: string, name: string): Promise<vo
 }
 
 async function openDb(location: string): Promise<Db> {
+  await makeFolder(location, 0o700); // its parent may be a mount point that others can read
   const options = { ...views, writeBufferSize: writeBufferBytes, blockSize };
   const db = new Level<Uint8Array, Uint8Array>(location, options) as unknown as Db;
   try {
@@ -373,7 +374,7 @@ export class LevelBackend implements Backend {
   /** Deletes the inactive databases: the old one after `replace`, and any that a crash in `replace` left behind. */
   async #removeOthers(): Promise<void> {
     for (const file of await readdir(this.#directory)) {
-      if (file === this.#name || !file.startsWith('db-')) continue;
+      if (file === this.#name || !/^db-\d+$/.test(file)) continue;
       await rm(join(this.#directory, file), { recursive: true, force: true });
     }
   }

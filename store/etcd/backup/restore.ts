@@ -192,7 +192,6 @@ export async function restoreBackup(options: RestoreOptions): Promise<Restored> 
   const backup = await BackupFile.open(options.file, { checkHash });
   try {
     await rm(temporary, { recursive: true, force: true });
-    if (!exists) await rm(`${dataDir}.restoring`, { recursive: true, force: true }); // left by 0.3.0 and earlier
     await makeFolder(temporary, 0o700);
     const restored = await fill(temporary, options, backup);
     moveContentUp(temporary);
