@@ -93,7 +93,7 @@ void t.test('Ctrl-C shortens the wait for a deletion that is already running', a
     interrupt.abort();
     return 'never';
   });
-  const { after } = systemClock;
+  const after = systemClock.after.bind(systemClock);
   t.capture(systemClock, 'after', (ms: number, action: () => void) => after(ms === 10_000 ? 0 : ms, action));
   const run = new BenchRun({ durationMs: 100, rounds: 1, signal: interrupt.signal, progress() {} }, 0);
   await (

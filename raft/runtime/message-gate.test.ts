@@ -13,7 +13,7 @@ function admits({ bytes = 0, queued = 0, applied = commit, entries = [{} as neve
     applied: () => applied,
     hasJustSlept: () => false,
   });
-  return gate.admits({ type: 'app', entries });
+  return gate.admits({ type: 'app', from: 'a', to: 'b', term: 1, entries });
 }
 
 void t.test('a follower with a full log accepts entries only once it has applied the committed ones', (t) => {
