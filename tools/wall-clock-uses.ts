@@ -100,6 +100,7 @@ const corrected = [
   'node/fleet/fleet-pods.ts',
   'node/kubelet/deleted-logs/deleted-logs.ts',
   'node/kubelet/pods/pod-workers.ts',
+  'node/kubelet/pods/status-reporter.ts',
   'node/kubelet/probes/probe-manager.ts',
   'node/simulator/container-times.ts',
 ];

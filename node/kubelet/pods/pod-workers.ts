@@ -1,14 +1,11 @@
 import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import { deleteByUid } from '../../../client/delete-by-uid.ts';
-import { recordBackoffEvents } from '../status/backoff-events.ts';
-import type { Pod, PodStatus } from '../../../api/types/core-v1.ts';
-import { elapsedMs, rfc3339, type Clock } from '../../../base/clock.ts';
-import type { Log } from '../../../base/log.ts';
+import type { Pod } from '../../../api/types/core-v1.ts';
+import { elapsedMs, rfc3339 } from '../../../base/clock.ts';
 import { asElapsed, StoredTimes } from '../../../base/time/stored-times.ts';
-import { isConflict, isNotFound, messageOf } from '../../../client/api-errors.ts';
-import type { EventRecorder } from '../../../client/events.ts';
+import { messageOf } from '../../../client/api-errors.ts';
 import { pods } from '../../../client/resources.ts';
-import { keyOf, type KubeClient } from '../../../client/types.ts';
+import { keyOf } from '../../../client/types.ts';
 import { WorkQueue } from '../../../client/work-queue.ts';
 import type { CriClient } from '../../cri/client.ts';
 import { simulatedBecauseAnnotation } from '../../simulator/simulated-process.ts';
@@ -17,7 +14,6 @@ import { isExited, observePod, withEndTimes, type ObservedPod } from '../plan/ob
 import type { Action, Plan } from '../plan/actions.ts';
 import { graceMsOf, plan } from '../plan/plan.ts';
 import { deadlineMsOf, planEnd } from '../plan/plan-end.ts';
-import type { KubeletActivity } from '../metrics/activity.ts';
 import type { PodActions } from './pod-actions.ts';
 import type { PodFiles } from '../pod-files.ts';
 import {
@@ -34,18 +30,13 @@ import { allocatedPod, asksForResize, memoryInUse, requestsMore } from '../plan/
 import type { ProbeManager } from '../probes/probe-manager.ts';
 import { watchProbes } from '../probes/watch-probes.ts';
 import { isStatic } from '../static/manifest.ts';
-import { statusPatch } from '../status/status-patch.ts';
+import { StatusReporter, type ReportOutcome, type StatusReporterOptions } from './status-reporter.ts';
 
-export interface PodWorkersOptions {
-  readonly client: KubeClient;
+export interface PodWorkersOptions extends StatusReporterOptions {
   readonly cri: CriClient;
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly recorder: EventRecorder;
   readonly probes: ProbeManager;
   readonly actions: PodActions;
   readonly files: PodFiles;
-  readonly activity?: KubeletActivity;
   readonly hostIps: readonly string[];
   /** returns the name of the runtime that runs a sandbox or container; the status shows ids as `<name>://<id>` */
   readonly runtimeNameFor: (id: string) => string;
@@ -72,11 +63,13 @@ export class PodWorkers {
   readonly #records = new Map<string, PodRecord>();
   readonly #queue: WorkQueue;
   readonly #times: StoredTimes;
+  readonly #reporter: StatusReporter;
 
   constructor(options: PodWorkersOptions) {
     this.#options = options;
     const { clock, log, activity } = options;
     this.#times = new StoredTimes(clock);
+    this.#reporter = new StatusReporter(options, (uid) => this.#queue.add(uid));
     const metrics = { finished: (_: string, tookMs: number) => activity?.podSteps.observe(tookMs) };
     this.#queue = new WorkQueue({ name: 'pods', workers, baseDelayMs: 100, maxDelayMs: 10_000, clock, log, metrics });
   }
@@ -204,14 +197,11 @@ export class PodWorkers {
     record.status = status;
     // Keep managing containers even if the status cannot be reported. The error is thrown at the end, so that the queue
     // retries this sync.
-    const unreported = await this.#report(record, pod, status).then(
-      () => undefined,
-      (error: unknown) => error,
-    );
+    const report = await this.#reporter.report(record, pod, status);
     if (isEnding || isPodFinished({ status })) {
       const graceMs = Math.min(graceMsOf(pod), record.failure?.graceMs ?? Infinity);
-      await this.#end(record, observed, graceMs, unreported);
-      if (unreported !== undefined) throw unreported;
+      await this.#end(record, observed, graceMs, report);
+      if (report instanceof Error) throw report;
       return;
     }
     if (record.isEdited) void this.#options.actions.refreshVolumes(record, pod);
@@ -223,9 +213,9 @@ export class PodWorkers {
       probes: (id) => this.#options.probes.results(id),
       nowMs: elapsedMs(clock),
     });
-    if (next.isOver) await this.#end(record, observed, graceMsOf(pod), unreported);
+    if (next.isOver) await this.#end(record, observed, graceMsOf(pod), report);
     else await this.#act(record, observed, next);
-    if (unreported !== undefined) throw unreported;
+    if (report instanceof Error) throw report;
     const resizeAtMs = record.resizePending ? elapsedMs(clock) + resizeRetryMs : Infinity;
     const wakeAtMs = Math.min(next.wakeAtMs, deadlineMs, resizeAtMs, imagesAtMs);
     if (wakeAtMs !== Infinity) return { requeueAfterMs: Math.max(1, wakeAtMs - elapsedMs(clock)) };
@@ -302,34 +292,6 @@ export class PodWorkers {
     };
   }
 
-  /** Writes the pod's status if it differs from the API server's. */
-  async #report(record: PodRecord, pod: Pod, status: PodStatus): Promise<void> {
-    const patch = statusPatch(pod.status, status);
-    // skip a deleted pod: a restore may have recreated it with the same uid, and we would write an outdated status
-    if (patch === undefined || record.deleted) return;
-    recordBackoffEvents(this.#options.recorder, pod, status);
-    if (status.phase === 'Running' && pod.status?.phase === 'Pending') {
-      const { clock, activity } = this.#options;
-      activity?.podStarts.observe(Math.max(0, clock.nowMs() - Date.parse(record.startTime ?? '')) || 0);
-    }
-    const { name = '', namespace = '' } = pod.metadata ?? {};
-    const uid = record.reportedAs;
-    if (uid === '') {
-      record.pod = { ...pod, status };
-      return;
-    }
-    try {
-      const body = { metadata: { uid }, status: patch };
-      const written = await this.#options.client.resource(pods).patch(name, 'strategic', body, namespace, 'status');
-      this.#options.activity?.reported(pod.status, status);
-      if (written.metadata?.uid !== uid || record.pod !== pod) return;
-      record.pod = { ...pod, status: written.status }; // all other changes must pass through `set`
-    } catch (error) {
-      if (!isNotFound(error) && !isConflict(error)) throw error;
-      // the pod is gone or replaced, and the watch will deliver that change
-    }
-  }
-
   async #act(record: PodRecord, observed: ObservedPod, next: Plan): Promise<void> {
     const { actions } = this.#options;
     for (const action of next.actions) {
@@ -340,7 +302,12 @@ export class PodWorkers {
   }
 
   /** Stops the pod. If it is being deleted, removes it from the API server and from memory once no container runs. */
-  async #end(record: PodRecord, observed: ObservedPod, graceMs: number, unreported?: unknown): Promise<void> {
+  async #end(
+    record: PodRecord,
+    observed: ObservedPod,
+    graceMs: number,
+    report: ReportOutcome = 'written',
+  ): Promise<void> {
     const { pod, deleted } = record;
     const isDeleting = deleted || pod?.metadata?.deletionTimestamp !== undefined;
     // All containers share one grace period, which can only become shorter.
@@ -363,7 +330,7 @@ export class PodWorkers {
       for (const { id } of observed.containers)
         await this.#options.actions.perform(record, observed, { type: 'remove-container', id });
     }
-    if (!isDeleting || unreported !== undefined) return;
+    if (!isDeleting || report !== 'written') return;
     // check `deleted` again: a restore may have replaced the pod meanwhile, with the same uid
     if (!record.deleted && pod) await deleteByUid(this.#options.client.resource(pods), pod, { gracePeriodSeconds: 0 });
     await this.#forget(record, observed);
