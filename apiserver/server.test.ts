@@ -137,6 +137,8 @@ void t.test('deletion', async (t) => {
     const again = await admin.request('POST', `${pods}/p/binding`, { body: binding });
     t.equal(again.status, 409);
     t.match(again.text, /pod p is already assigned to node \\"n\\"/);
+    const far = await admin.request('DELETE', `${pods}/p?gracePeriodSeconds=999999999999&dryRun=All`);
+    t.match(far.json.metadata?.deletionTimestamp, /^2\d{3}-/, 'clients can read the timestamp of any grace period');
     const marked = await admin.request('DELETE', `${pods}/p`);
     t.equal(marked.status, 200);
     t.equal(marked.json.metadata?.deletionGracePeriodSeconds, 30);

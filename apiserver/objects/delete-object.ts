@@ -129,6 +129,9 @@ function finalizersAfter(entry: ResourceEntry, current: readonly string[], optio
   return [...kept, ...(orphans ? [orphan] : []), ...(waits ? [foreground] : [])];
 }
 
+/** Go's longest duration, 292 years. Clients cannot read a deletion timestamp after the year 9999. */
+const graceSecondsMax = 9_223_372_036;
+
 /**
  * Returns the object with its deletion timestamp and finalizers, or `current` if the request has no effect.
  * `isUnderWay` must be false.
@@ -141,7 +144,7 @@ function afterDelete(entry: ResourceEntry, current: KubeObject, options: DeleteO
   else delete metadata.finalizers;
   const next: KubeObject = { ...current, metadata };
   if (before.deletionTimestamp === undefined) {
-    const graceSeconds = entry.graceSecondsOf?.(current, options.gracePeriodSeconds) ?? 0;
+    const graceSeconds = Math.min(entry.graceSecondsOf?.(current, options.gracePeriodSeconds) ?? 0, graceSecondsMax);
     metadata.deletionTimestamp = rfc3339(nowMs + graceSeconds * 1000);
     metadata.deletionGracePeriodSeconds = graceSeconds;
     if (before.generation) metadata.generation = before.generation + 1;
