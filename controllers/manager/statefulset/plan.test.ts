@@ -154,3 +154,10 @@ void t.test('claimOwners carries out the retention policy', (test) => {
   }
   test.end();
 });
+
+void t.test('planPods creates at most 500 pods in one sync, and continues with the next ones', (test) => {
+  const set = setOf({ podManagementPolicy: 'Parallel', replicas: 2 ** 31 - 1 });
+  const steps = planPods(view(set, '0 1'));
+  test.strictSame([steps.length, steps.at(-1)], [500, { action: 'create', ordinal: 501, revision: 'new' }]);
+  test.end();
+});

@@ -27,6 +27,9 @@ export function ordinalOf(set: StatefulSet, pod: Pod): number | undefined {
   return parent === set.metadata?.name && Number(ordinal) < 2 ** 31 ? Number(ordinal) : undefined;
 }
 
+/** The new pods' events cause the next sync. Without a limit, a mistyped `replicas` would exhaust the memory. */
+const podsPerSyncMax = 500;
+
 const isLeaving = (pod: Pod): boolean => pod.metadata?.deletionTimestamp !== undefined;
 export const revisionOf = (pod: Pod): string => pod.metadata?.labels?.[revisionLabel] ?? '';
 const startOf = (set: StatefulSet): number => set.spec?.ordinals?.start ?? 0;
@@ -49,7 +52,7 @@ export function planPods(view: SetView): Step[] {
     !isLeaving(pod) && isPodAvailable(pod, set.spec?.minReadySeconds ?? 0, nowMs, correct);
   const steps: Step[] = [];
   const wanted: Pod[] = [];
-  for (let ordinal = startOf(set); isWanted(set, ordinal); ordinal++) {
+  for (let ordinal = startOf(set); isWanted(set, ordinal) && steps.length < podsPerSyncMax; ordinal++) {
     const pod = byOrdinal.get(ordinal);
     if (!pod) steps.push({ action: 'create', ordinal, revision: revisionFor(view, ordinal) });
     else if (isPodFinished(pod) && !isLeaving(pod)) steps.push({ action: 'delete', pod });
