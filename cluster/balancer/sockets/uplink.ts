@@ -3,6 +3,7 @@ import { systemClock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { spawn } from '../../../base/system/spawn.ts';
+import type { InitProcess } from '../../../node/namespaces/init-process.ts';
 import { familiesOf } from '../../state/config/network-ranges.ts';
 import type { Layout } from '../../state/layout/layout.ts';
 import { namespacesOf } from '../../processes/real-nodes.ts';
@@ -31,6 +32,7 @@ exit $code`;
 export class Uplink {
   readonly #layout: Layout;
   readonly #log: Log;
+  readonly #outer: InitProcess;
   readonly #cancel: () => void;
   #child: ChildProcess | undefined;
   #pid: number | undefined;
@@ -40,6 +42,7 @@ export class Uplink {
   constructor(layout: Layout, log: Log) {
     this.#layout = layout;
     this.#log = log;
+    this.#outer = namespacesOf(layout).outer;
     this.#cancel = systemClock.every(checkMs, () => this.#follow());
   }
 
@@ -55,8 +58,7 @@ export class Uplink {
   }
 
   #follow(): void {
-    const outer = namespacesOf(this.#layout).initOf('outer');
-    const { pid } = outer;
+    const { pid } = this.#outer;
     if (pid === this.#pid || systemClock.monotonicMs() < this.#pausedUntilMs) return;
     this.#child?.stdin?.end();
     this.#pid = pid;
@@ -72,7 +74,7 @@ export class Uplink {
     }
     if (plan.lack !== undefined) this.#log.info({}, plan.lack);
     this.#start(plan.words, pid);
-    outer.run('uplink', routesOutward(network)).catch((error: unknown) => {
+    this.#outer.run('uplink', routesOutward(network)).catch((error: unknown) => {
       this.#log.warn({}, `pods cannot send UDP or ICMP outside the cluster: ${messageOf(error)}`);
     });
   }
@@ -89,7 +91,7 @@ export class Uplink {
       if (this.#child !== child) return;
       this.#child = undefined;
       // the exit is expected if the namespace is gone. Otherwise the next check restarts the program
-      if (this.#pid !== pid || namespacesOf(this.#layout).initOf('outer').pid !== pid) return;
+      if (this.#pid !== pid || this.#outer.pid !== pid) return;
       this.#pid = undefined;
       const nowMs = systemClock.monotonicMs();
       if (nowMs - startedMs < provenMs && ++this.#failures % failuresMax === 0) this.#pausedUntilMs = nowMs + pauseMs;
