@@ -4,6 +4,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { WebSocket } from 'ws';
+import { systemClock } from '../../base/clock.ts';
 import { refuseUnreadable } from '../../base/http/refuse-unreadable.ts';
 import { offeredWebSocketProtocols, webSocketOf } from '../../base/http/web-socket-server.ts';
 import { endedCode, keyPrefix, linkPrefix, notAdmittedCode, protocolName, type Welcome } from '../model/messages.ts';
@@ -13,6 +14,7 @@ import { readPageFiles, type PageFile } from './page-files.ts';
 import { Tab } from './tab.ts';
 
 const tabsMax = 50;
+const flushMs = 1000;
 
 export interface DashboardOptions {
   /** 0: any free port */
@@ -104,7 +106,9 @@ export class DashboardServer {
     setImmediate(() => {
       for (const socket of this.#sockets) socket.destroySoon();
     });
-    await closed;
+    // a frozen browser never reads its last messages
+    const cancel = systemClock.after(flushMs, () => this.#sockets.forEach((socket) => socket.destroy()));
+    await closed.finally(cancel);
   }
 
   async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {

@@ -16,6 +16,10 @@ const channelOptions = {
   'grpc.use_local_subchannel_pool': 1,
   'grpc.initial_reconnect_backoff_ms': 50,
   'grpc.max_reconnect_backoff_ms': 500,
+  // drop the connection to a server that hangs, because calls that have timed out stay in its buffer.
+  // Go's servers refuse more than one ping in 5 minutes
+  'grpc.keepalive_time_ms': 360_000,
+  'grpc.keepalive_timeout_ms': 20_000,
   'grpc.max_receive_message_length': 64 * 1024 * 1024,
 };
 

@@ -165,7 +165,7 @@ void t.test(
     const timers = new Set<() => void>();
     t.capture(
       systemClock,
-      'every',
+      'after',
       (_: number, action: () => void) => (timers.add(action), () => timers.delete(action)),
     );
     const taken = ['8080'];

@@ -127,7 +127,7 @@ export class LocalBalancers implements LoadBalancers {
     this.#cancelRetry?.();
     this.#cancelRetry = undefined;
     if (isTaken && !this.#abort.signal.aborted)
-      this.#cancelRetry = systemClock.every(localhostRetryMs, () => void this.#syncLocalhost().catch(() => {}));
+      this.#cancelRetry = systemClock.after(localhostRetryMs, () => void this.#syncLocalhost().catch(() => {}));
   }
 
   /** Requests the ports that differ from those open on localhost. Resolves with true if one is in use. */

@@ -62,7 +62,9 @@ async function isRunning(cri: Pick<CriClient, 'call'>, containerId: string): Pro
     const { status } = await cri.call('ContainerStatus', { containerId });
     return status.state === containerState.running;
   } catch (error) {
-    // containers keep running while their runtime restarts. After other errors, the container counts as removed
-    return error instanceof GrpcError && error.code === grpcCode.unavailable;
+    // containers keep running while their runtime restarts or hangs. After other errors, they count as removed
+    return (
+      error instanceof GrpcError && (error.code === grpcCode.unavailable || error.code === grpcCode.deadlineExceeded)
+    );
   }
 }

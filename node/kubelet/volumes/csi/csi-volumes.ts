@@ -129,6 +129,8 @@ export class CsiVolumes {
    * Staging and publishing for a pod run as one task, so that no other pod unstages the volume in between
    */
   readonly #turns = new OnePerKey();
+  /** the folders of the volumes that wait for a refresh; more would delay the unmount while their driver hangs */
+  readonly #refreshing = new Set<string>();
   #inUse = new Set<string>();
 
   constructor(options: CsiVolumesOptions) {
@@ -177,12 +179,15 @@ export class CsiVolumes {
       const wanted = claimed ? wantedOf(claimed) : volume.csi && inlineOf(pod, volume);
       if (wanted === undefined || !mounted.has(wanted.name)) return;
       const mounting = await this.#mounting(pod, podDir, wanted);
-      await this.#turns.run(uniqueNameOf(mounting), async () => {
-        // the pod may have ended meanwhile
-        if ((await readData(join(podVolumes(podDir), wanted.name))) === undefined) return;
+      const folder = join(podVolumes(podDir), wanted.name);
+      if (this.#refreshing.has(folder)) return;
+      this.#refreshing.add(folder);
+      const turn = this.#turns.run(uniqueNameOf(mounting), async () => {
+        if ((await readData(folder)) === undefined) return; // the pod has ended meanwhile
         if (claimed) await this.#expand(pod, mounting, claimed);
         if (mounting.driver?.spec.requiresRepublish) await this.#publish(pod, mounting);
       });
+      await turn.finally(() => this.#refreshing.delete(folder));
     });
   }
 
