@@ -2,6 +2,7 @@ import { hostPort } from '../../../base/net/host-port.ts';
 import type { EndpointPlace, Family } from '../endpoint-places.ts';
 import { slotOwners, zoneFor } from '../flow-slots.ts';
 import { familyKeywords, type RulePart } from './rule-part.ts';
+import { splitChain } from './split-chain.ts';
 
 export interface Pool {
   /** the name of the pool's chain: the traffic policy and the port's id, as in `cluster/default/web/tcp/http` */
@@ -83,10 +84,10 @@ function affineRules(pool: Pool, family: Family, seconds: number): Parts {
           [`update @${setOf(place)} { ${ip} saddr }`, `meta l4proto ${protocol} dnat to ${target(place)}`],
         ]),
       ),
-      [pool.id]: [
+      ...splitChain(pool.id, [
         ...places.map((place, i) => `${ip} saddr @${setOf(place)} ${goto[i]}`),
         `numgen random mod ${places.length} vmap ${choices(goto)}`,
-      ],
+      ]),
     },
   };
 }

@@ -77,11 +77,11 @@ export class RuleBook {
         ...(old.chains[name] === undefined ? [] : [`flush chain ${this.#table} ${name}`]),
         ...rules.map((rule) => `add rule ${this.#table} ${name} ${rule}`),
       ]);
-    return [declared, ...written].filter((step) => step.length > 0);
+    return [...declared.map((line) => [line]), ...written].filter((step) => step.length > 0);
   }
 
   #each(verb: string, names: readonly string[]): Step[] {
-    return names.length === 0 ? [] : [names.map((name) => `${verb} ${this.#table} ${name}`)];
+    return names.map((name) => [`${verb} ${this.#table} ${name}`]);
   }
 
   #claim(owner: string, old: RulePart, part: RulePart, changes: Map<string, string | undefined>): void {

@@ -14,6 +14,7 @@ import {
   type SelectedPod,
 } from './policy-allowances.ts';
 import { familyKeywords, type RulePart } from '../nftables/rule-part.ts';
+import { splitChain } from '../nftables/split-chain.ts';
 
 /** nft rejects all rules if one name exceeds 255 characters. This limit leaves room for a hash, prefix and suffix. */
 const nameCharsMax = 200;
@@ -66,6 +67,7 @@ function podPart({ name: pod, address, policies }: SelectedPod, family: Family):
 class PolicyPart {
   readonly #policy: AllowancesOfPolicy;
   readonly #family: Family;
+  readonly #chains: Record<string, readonly string[]> = {};
   readonly #sets: Record<string, string> = {};
   readonly #elements: RulePart['elements'][number][] = [];
 
@@ -75,19 +77,24 @@ class PolicyPart {
   }
 
   make(): RulePart {
-    const chains: Record<string, string[]> = {};
     for (const [direction, allowances] of this.#policy.directions) {
       const name = chainOf(direction, this.#policy);
-      chains[name] = allowances.flatMap((each, i) => this.#rules(each, direction, `${name}/${i}`));
+      const rules = allowances.flatMap((each, i) => this.#rules(each, direction, `${name}/${i}`));
+      Object.assign(this.#chains, splitChain(name, rules));
     }
-    return { chains, sets: this.#sets, elements: this.#elements };
+    return { chains: this.#chains, sets: this.#sets, elements: this.#elements };
   }
 
-  /** Returns one rule for each combination of peer and port. */
+  /** Returns the rules that accept each peer at each port. Several peers share one chain for several ports. */
   #rules({ peers, ports }: Allowance, direction: Direction, id: string): string[] {
     const from = peers === undefined ? [''] : this.#peers(peers, direction, id);
     const to = ports === undefined ? [''] : ports.map((port, i) => this.#port(port, `${id}/port${i}`));
-    return from.flatMap((peer) => to.map((port) => [peer, port, 'accept'].filter((each) => each !== '').join(' ')));
+    let accepts = to.map((port) => `${port} accept`.trim());
+    if (from.length > 1 && to.length > 1) {
+      Object.assign(this.#chains, splitChain(`${id}/ports`, accepts));
+      accepts = [`jump ${id}/ports`];
+    }
+    return from.flatMap((peer) => accepts.map((accept) => `${peer} ${accept}`.trim()));
   }
 
   #peers({ pods, blocks }: AllowedPeers, direction: Direction, id: string): string[] {

@@ -6,6 +6,7 @@ export const expected = {
   'without a policy, all clients reach the pod': 'a,b,c,r,x,node',
   'a policy without rules admits only the node and the pod itself': 'a,node',
   'ingress by podSelector': 'a,b,node',
+  'ingress by 100 blocks at 70 ports': 'a,r,node',
   'ingress by namespaceSelector': 'a,c,node',
   'ingress by both selectors': 'a,r,node',
   'ingress by an ipBlock with an exception': 'a,r,x,node',

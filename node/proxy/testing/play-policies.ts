@@ -93,6 +93,15 @@ const results: Record<string, string> = {
   'without a policy, all clients reach the pod': await under(),
   'a policy without rules admits only the node and the pod itself': await under({ podSelector }),
   'ingress by podSelector': await under(from({ podSelector: { matchLabels: { app: 'b' } } })),
+  'ingress by 100 blocks at 70 ports': await under({
+    podSelector,
+    ingress: [
+      {
+        from: Array.from({ length: 100 }, (_, i) => ({ ipBlock: { cidr: `10.244.${101 - i}.0/24` } })),
+        ports: Array.from({ length: 70 }, (_, i) => ({ port: 8011 + i })),
+      },
+    ],
+  }),
   'ingress by namespaceSelector': await under(from({ namespaceSelector: { matchLabels: { name: 'y' } } })),
   'ingress by both selectors': await under(from({ namespaceSelector: {}, podSelector: { matchLabels: { app: 'r' } } })),
   'ingress by an ipBlock with an exception': await under(
