@@ -187,6 +187,16 @@ void t.test(
   },
 );
 
+void t.test('a member that lost its log is refused, even if its state machine has stored nothing yet', async (t) => {
+  const group = await startGroup(t, 1);
+  const only = await group.leader();
+  await group.write(only, 'acknowledged');
+  await group.crash(only.id);
+  const { rm } = await import('node:fs/promises');
+  await rm(`${only.dataDir}/wal`, { recursive: true });
+  await t.rejects(group.open(only.id), { message: /it has no log, but the member has run before/ });
+});
+
 void t.test('a stopped member refuses proposals and reads', async (t) => {
   const group = await startGroup(t, 1);
   const { member } = await group.leader();

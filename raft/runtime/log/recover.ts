@@ -55,6 +55,7 @@ export async function recover(
     metadata,
     initial: initialLog(options),
     applied: options.stateMachine.durableIndex,
+    hasRun: (await platform.disk.readdir(options.dataDir)).includes('snap'), // created only after the log
     fsync,
     diskFault: faults.diskFault,
     faultPoint: faults.faultPoint,

@@ -1,5 +1,6 @@
 import { dirname } from 'node:path';
 import { systemClock, type Clock } from '../../../base/clock.ts';
+import { undefinedIfMissing } from '../../../base/files/is-missing.ts';
 import type { Log } from '../../../base/log.ts';
 import { systemRandom, type Random } from '../../../base/random.ts';
 import type { HardState, LogIndex } from '../../core/types.ts';
@@ -20,6 +21,8 @@ export interface OpenWalOptions {
   readonly initial: { readonly mark: SnapshotMark; readonly hardState: HardState };
   /** the last entry that the state machine has stored. A log that ends before it is refused, and left as it is */
   readonly applied?: LogIndex;
+  /** true if the member has had a log. It has voted and acknowledged entries, so it must not begin a new one */
+  readonly hasRun?: boolean;
   readonly fsync: boolean;
   readonly segmentBytes?: number;
   readonly diskFault?: DiskFault;
@@ -60,15 +63,13 @@ export function checkHasApplied({ file, offset }: LogEnd, lastIndex: LogIndex, a
 /** Opens the log or makes a new one; throws CorruptFileError, WrongDataDirError or DiskError. */
 export async function openWal(options: OpenWalOptions): Promise<OpenedWal> {
   const { dir, fsync, initial, applied = 0, disk = systemDisk } = options;
-  const segments = await withDiskError('opening', dir, async () => {
-    await disk.mkdir(dir);
-    return listSegments(disk, dir);
-  });
-  if (segments.length > 0) return readWal(options, disk, segments);
-  if (applied > initial.mark.index) {
-    const what = `it has no log, but the state machine has applied ${applied}: the log was lost, or its disk is not mounted`;
+  const segments = await withDiskError('opening', dir, () => listSegments(disk, dir).catch(undefinedIfMissing));
+  if (segments?.length) return readWal(options, disk, segments);
+  if (options.hasRun === true || applied > initial.mark.index) {
+    const what = 'it has no log, but the member has run before: the log was lost, or its disk is not mounted';
     throw new CorruptFileError(dir, 0, what);
   }
+  await withDiskError('opening', dir, () => disk.mkdir(dir));
   if (fsync) await syncDir(disk, dirname(dir));
   return createWal(options);
 }

@@ -4,6 +4,7 @@ import t from 'tap';
 import { silentLog } from '../../../base/log.ts';
 import { seededRandom } from '../../../base/random.ts';
 import { emptyConfState } from '../../core/memory-storage.ts';
+import type { CorruptFileError } from '../disk/disk-error.ts';
 import { bootAt } from '../log/recover.ts';
 import { openWal } from './open-wal.ts';
 
@@ -46,10 +47,16 @@ void t.test('a log that lacks applied entries is refused with the name of its fi
       writeFileSync(file, random.below(2) === 0 ? bytes.subarray(0, cut) : bytes.fill(0, cut));
     }
     const before = filesOf(dir);
-    const error = await open(dir, lastIndex).then(undefined, (refusal: unknown) => refusal);
-    t.hasStrict(error, { name: 'CorruptFileError', file }, `seed ${seed}`);
+    const named = await open(dir, lastIndex).then(undefined, (error: CorruptFileError) => error.file);
+    t.equal(named, file, `seed ${seed}`);
     t.strictSame(filesOf(dir), before, `seed ${seed}`);
   }
+});
+
+void t.test('a refused start does not create the missing folder of its log', async (t) => {
+  const top = t.testdir();
+  await t.rejects(open(join(top, 'wal'), lastIndex), /it has no log/);
+  t.strictSame(readdirSync(top), []);
 });
 
 void t.test("in a user's folder, other files stay, and other users cannot read the log", async (t) => {
