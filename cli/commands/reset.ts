@@ -76,10 +76,15 @@ export async function deleteCluster(folder: string, printsResult = true): Promis
 async function deleteRemains(folder: string): Promise<boolean> {
   const original = originalOf(folder);
   if (original !== undefined || (linkTarget(folder) !== undefined && !hasCluster(folder))) {
+    const dataDir = resolveDataDir(folder);
+    const data =
+      dataDir === folder
+        ? ''
+        : `. The data in ${dataDir} stays, because its cluster.json is missing: delete it yourself`;
     removeLinks(folder);
     removeFolder(folder);
     print(
-      `Deleted the links in ${folder}${original === undefined ? '' : `. The cluster of ${dirname(original)} stays`}`,
+      `Deleted the links in ${folder}${original === undefined ? data : `. The cluster of ${dirname(original)} stays`}`,
     );
     return true;
   }

@@ -16,26 +16,30 @@ export const isOfCluster = (name: string): boolean =>
 
 /** Paths that show that Kuorum has used a folder, even if its cluster.json is lost or was never written. */
 const signs = [
-  /^replica-\d+[^/]*\//,
+  /^replica-\d+[^/]*\/(raft|store|version\.json|kuorum\.restoring)$/,
   /^node-\d+\/(kubelet|runtime-choice\.json)$/,
   /^node-volumes\/(pvc-|\.made$)/,
   /^(pki\/etcd-ca|link\/machine)\./,
   /^(logs|run)\/(front|replica-\d+|node-\d+)\./,
 ];
+/** Paths that prove nothing. The library opens its log first, and containers' files survive a non-root `rm -r`. */
+const neutral = /\/lost\+found$|^logs\/cluster\.log$|^node-\d+\/(tmp|log|run|cni-config|cni-plugins)$/;
+
+/** Returns the user's files and folders that have a cluster's names. Empty if Kuorum has used the folder. */
+export function takenNames(dir: string): string[] {
+  const names = namesIn(dir).filter((name) => isOfCluster(name) && !/\.tmp$|^(cluster|origin)\.json$/.test(name));
+  const pathsIn = (name: string): string[] => namesIn(join(dir, name)).map((inside) => `${name}/${inside}`);
+  const isUsed = names.flatMap(pathsIn).some((path) => signs.some((sign) => sign.test(path)));
+  if (isUsed || basename(dir) === '.kuorum') return [];
+  return names.filter((name) => {
+    const stats = lstatSync(join(dir, name), { throwIfNoEntry: false });
+    return stats?.isFile() ? stats.size > 0 : pathsIn(name).some((path) => !neutral.test(path));
+  });
+}
 
 /** Returns why a new cluster must not begin in `dir`: it would overwrite the user's files, and `reset` delete them. */
 export function takenNamesFault(dir: string): string | undefined {
-  const names = namesIn(dir).filter((name) => isOfCluster(name) && !/\.tmp$|^origin\.json$/.test(name));
-  if (basename(dir) === '.kuorum' || names.includes('cluster.json')) return undefined;
-  const paths = names.flatMap((name) => namesIn(join(dir, name)).map((inside) => `${name}/${inside}`));
-  if (paths.some((path) => signs.some((sign) => sign.test(path)))) return undefined;
-  const hasContent = (name: string): boolean => {
-    const stats = lstatSync(join(dir, name), { throwIfNoEntry: false });
-    if (stats?.isFile()) return stats.size > 0;
-    // the library opens its log before it creates the cluster
-    return namesIn(join(dir, name)).some((inside) => inside !== 'lost+found' && inside !== 'cluster.log');
-  };
-  const taken = names.filter(hasContent);
+  const taken = namesIn(dir).includes('cluster.json') ? [] : takenNames(dir);
   if (taken.length === 0) return undefined;
-  return `${dir} already contains ${taken.join(', ')}, which a cluster would overwrite and \`kuorum reset\` would delete. Use an empty or new folder`;
+  return `${dir} already contains ${taken.join(', ')}, which a cluster could overwrite or delete. Use an empty or new folder`;
 }

@@ -103,6 +103,7 @@ void t.test("a cluster does not begin where it would overwrite or delete the use
     'logs/app.log',
     'run/start.sh',
     'node-22/bin/node',
+    'replica-2/pgdata/PG_VERSION',
     'kubeconfig',
     'scheduler-config.yaml',
   ];
@@ -116,6 +117,7 @@ void t.test("a cluster does not begin where it would overwrite or delete the use
     folder('lost its state', 'pki/etcd-ca.crt', 'kubeconfig'),
     folder('half joined', 'link/machine.key', 'pki/ca.crt'),
     folder('deleted while running', 'logs/front.log'),
+    folder('left by rm', 'node-1/tmp/data/x'),
     folder('own/.kuorum', 'pki/ca.key'),
   ];
   for (const dir of accepted) t.equal(clusterFolderFault(dir), undefined, dir);

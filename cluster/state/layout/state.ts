@@ -14,6 +14,7 @@ import {
   tableFileOf,
 } from '../config/machine-table.ts';
 import type { Machines } from '../config/machine-table.ts';
+import { takenNames } from '../folders/cluster-names.ts';
 import { namesIn } from '../folders/folder-content.ts';
 import { resolveDataDir } from '../folders/linked-folder.ts';
 import { suggestFolder } from '../folders/refuse-folder.ts';
@@ -125,10 +126,14 @@ export function noteRestored({ dataDir, config, replicas }: Layout): void {
   updateState(dataDir, { started: [], restored: true, founders });
 }
 
+const foreignState = (dataDir: string): UserError =>
+  new UserError(`${join(dataDir, 'cluster.json')} does not belong to Kuorum. Use another folder`);
+
 function readState(dataDir: string): StateFile | undefined {
   const path = join(dataDir, 'cluster.json');
   const state = readStateFile<StateFile>(path, 'delete it and run `kuorum up`, which keeps the data');
   if (state === undefined) return undefined;
+  if (!Object.hasOwn(state, 'formatVersion')) throw foreignState(dataDir);
   if (state.formatVersion !== formatVersion && state.formatVersion !== formatOfMachines) {
     throw new UserError(
       `${path} was written by a newer version of Kuorum (format ${state.formatVersion}; this version reads up to ${formatOfMachines}). Install that version`,
@@ -200,6 +205,7 @@ export function loadStateOrDefaults(dataDir: string): Layout {
     return loadState(dataDir);
   } catch (error) {
     if (!(error instanceof DamagedStateError)) throw error;
+    if (takenNames(dataDir).length > 0) throw foreignState(dataDir);
     return layoutOf({ ...parseClusterConfig('', dataDir), dataDir });
   }
 }

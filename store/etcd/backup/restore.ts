@@ -192,6 +192,8 @@ export async function restoreBackup(options: RestoreOptions): Promise<Restored> 
   const backup = await BackupFile.open(options.file, { checkHash });
   try {
     await rm(temporary, { recursive: true, force: true });
+    const older = `${dataDir}.restoring`; // left by 0.3.0 and earlier, if it has a store
+    if (!exists && existsSync(join(older, 'store', 'current'))) await rm(older, { recursive: true });
     await makeFolder(temporary, 0o700);
     const restored = await fill(temporary, options, backup);
     moveContentUp(temporary);
