@@ -30,7 +30,8 @@ const waitMs = 3000;
 export class StatusReporter {
   readonly #options: StatusReporterOptions;
   readonly #onLateEnd: (uid: string) => void;
-  readonly #pending = new Set<PodRecord>();
+  /** by uid, because a restore can bring a pod back with a new record */
+  readonly #pending = new Set<string>();
 
   /** Calls `onLateEnd` when a pending write has ended, so that the pod's newest status follows. */
   constructor(options: StatusReporterOptions, onLateEnd: (uid: string) => void) {
@@ -39,7 +40,7 @@ export class StatusReporter {
   }
 
   async report(record: PodRecord, pod: Pod, status: PodStatus): Promise<ReportOutcome> {
-    if (this.#pending.has(record)) return 'pending';
+    if (this.#pending.has(record.uid)) return 'pending';
     const patch = statusPatch(pod.status, status);
     // skip a deleted pod: a restore may have recreated it with the same uid, and we would write an outdated status
     if (patch === undefined || record.deleted) return 'written';
@@ -56,11 +57,11 @@ export class StatusReporter {
 
   async #finishLate(record: PodRecord, pod: Pod, writing: Promise<ReportOutcome>): Promise<void> {
     const { log } = this.#options;
-    this.#pending.add(record);
+    this.#pending.add(record.uid);
     const outcome = await writing;
     if (outcome instanceof Error)
       log.warn({ pod: keyOf(pod), error: outcome.message }, "could not write a pod's status");
-    this.#pending.delete(record);
+    this.#pending.delete(record.uid);
     this.#onLateEnd(record.uid);
   }
 
