@@ -39,10 +39,10 @@ export function containerCells(template: PodTemplateSpec | undefined): [string, 
 }
 
 /** `a,b,c + 2 more...` */
-export function firstFew(texts: readonly string[], most: number, empty: string): string {
+export function firstFew(texts: readonly string[], most: number, empty: string, total = texts.length): string {
   if (texts.length === 0) return empty;
   const shown = texts.slice(0, most).join(',');
-  return texts.length > most ? `${shown} + ${texts.length - most} more...` : shown;
+  return total > most ? `${shown} + ${total - most} more...` : shown;
 }
 
 const accessModeLetters: Readonly<Record<string, string>> = {

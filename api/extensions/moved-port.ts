@@ -7,5 +7,7 @@ const movedPortPrefix = 'kuorum.dev/open-at-';
 export const movedPortReason = (port: number): string => `${movedPortPrefix}${port}`;
 
 /** Returns 8080 for `kuorum.dev/open-at-8080`; undefined for other errors, which mean that the port is not open. */
-export const movedPortOf = (reason: string): number | undefined =>
-  reason.startsWith(movedPortPrefix) ? Number(reason.slice(movedPortPrefix.length)) : undefined;
+export function movedPortOf(reason: string): number | undefined {
+  const port = reason.startsWith(movedPortPrefix) ? Number(reason.slice(movedPortPrefix.length)) : 0;
+  return Number.isInteger(port) && port >= 1 && port <= 65_535 ? port : undefined;
+}

@@ -101,8 +101,8 @@ function decimalText(nano: bigint, format: QuantityFormat): string {
     mantissa *= 10n;
     exponent--;
   }
+  for (; exponent > (format === 'DecimalExponent' ? exponentMax : 18); exponent -= 3) mantissa *= 1000n;
   if (format === 'DecimalExponent') return exponent === 0 ? `${mantissa}` : `${mantissa}e${exponent}`;
-  for (; exponent > 18; exponent -= 3) mantissa *= 1000n;
   return `${mantissa}${decimalSuffixes.get(exponent)}`;
 }
 

@@ -53,7 +53,7 @@ export function parseCurve(text: string | undefined, every: string | undefined):
   if (text === undefined) return undefined;
   const [low, high = text.includes('..') ? undefined : low] = text.split('..', 2).map(unitsIn);
   if (low === undefined || high === undefined) return undefined;
-  return { low, high, periodMs: parseDurationMs(every ?? '') || periodMsDefault };
+  return { low, high, periodMs: Math.max(1, parseDurationMs(every ?? '') || periodMsDefault) };
 }
 
 const amountAt = ({ low, high, periodMs }: UsageCurve, atMs: number): number =>

@@ -42,6 +42,10 @@ export interface LevelCounts {
   cancelled: number;
 }
 
+/** Validation allows ten million queues, which would take a gigabyte. More than this would be no fairer. */
+const queuesMax = 4096;
+const queueCountOf = ({ queues = 64 }: { queues?: number } = {}): number => Math.min(queues, queuesMax);
+
 /**
  * The seats of a priority level, and the queues for them. Taking a free seat only increments counters.
  * A request queues if it does not fit, or if others wait. The queue that has used the least seat time is served first.
@@ -95,7 +99,7 @@ export class PriorityLevel {
     this.#configuration = configuration;
     this.#limits = limits;
     const { limitResponse } = configuration.spec?.limited ?? {};
-    const wanted = limitResponse?.type === 'Queue' ? (limitResponse.queuing?.queues ?? 64) : 0;
+    const wanted = limitResponse?.type === 'Queue' ? queueCountOf(limitResponse.queuing) : 0;
     const makeQueue = (): Queue => ({ waiting: [], executing: 0, seatsInUse: 0, virtualWork: 0 });
     while (this.#queues.length < wanted) this.#queues.push(makeQueue());
     // if the number of queues was lowered, extra queues stay while they have requests, but get no new ones
@@ -164,7 +168,7 @@ export class PriorityLevel {
     // refused requests count too, or a level without queues would never get back the seats that it has lent
     this.#peakSeats = Math.max(this.#peakSeats, this.#demand() + request.seats);
     if (limitResponse?.type !== 'Queue' || this.#queues.length === 0) return this.#rejected('concurrency-limit');
-    const hand = dealHand(request.flow, queuing?.queues ?? this.#queues.length, queuing?.handSize ?? 8);
+    const hand = dealHand(request.flow, queueCountOf(queuing), queuing?.handSize ?? 8);
     const queue = this.#shortest(hand);
     if (queue === undefined || queue.waiting.length >= (queuing?.queueLengthLimit ?? 50)) {
       return this.#rejected('queue-full');

@@ -69,13 +69,14 @@ export const endpoints = kind<Endpoints>({
   defaults: endpointsDefaults,
   columns: {
     cells: (object, nowMs) => {
-      const texts = (object.subsets ?? []).flatMap((subset) => {
-        const ips = (subset.addresses ?? []).map((address) => address.ip);
+      let total = 0;
+      const texts = (object.subsets ?? []).flatMap(({ addresses = [], ports = [] }) => {
+        total += addresses.length * (ports.length || 1);
+        const ips = addresses.slice(0, endpointsShownMax).map(({ ip }) => ip);
         // A headless service may have no ports.
-        if (!subset.ports?.length) return ips;
-        return subset.ports.flatMap((port) => ips.map((ip) => hostPort(ip, port.port)));
+        return ports.length === 0 ? ips : ports.flatMap(({ port }) => ips.map((ip) => hostPort(ip, port)));
       });
-      return [nameOf(object), firstFew(texts, endpointsShownMax, none), age(object, nowMs)];
+      return [nameOf(object), firstFew(texts, endpointsShownMax, none, total), age(object, nowMs)];
     },
     texts: { Endpoints: ['core.v1.Endpoints', 'subsets'] },
   },

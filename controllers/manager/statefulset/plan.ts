@@ -42,7 +42,7 @@ export function isWanted(set: StatefulSet, ordinal: number): boolean {
 
 /**
  * Plans the next steps. An OrderedReady set makes one change at a time, starting with the first ordinal, and waits
- * until each pod is available. A Parallel set makes all changes at once. Scaling comes before updating.
+ * until each pod is available. A Parallel set makes up to 500 changes at once. Scaling comes before updating.
  */
 export function planPods(view: SetView): Step[] {
   const { set, pods, nowMs, correct } = view;

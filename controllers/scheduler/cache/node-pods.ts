@@ -5,10 +5,6 @@ import type { NodeInfo, PodInfo } from '../framework.ts';
 
 export const priorityOf = ({ spec }: Pod): number => spec?.priority ?? 0;
 
-function addTo(sums: Record<string, number>, amounts: Readonly<Record<string, number>>, sign: 1 | -1): void {
-  for (const name in amounts) sums[name] = (sums[name] ?? 0) + sign * (amounts[name] ?? 0);
-}
-
 /** A node and its pods, which can be added and removed. */
 export class NodePods implements NodeInfo {
   node: Node = {};
@@ -56,11 +52,22 @@ export class NodePods implements NodeInfo {
   }
 
   #count(info: PodInfo, sign: 1 | -1): void {
-    addTo(this.requested, info.requests, sign);
-    addTo(this.assumedRequested, info.assumedRequests, sign);
+    this.#addTo(this.requested, 'requests', info, sign);
+    this.#addTo(this.assumedRequested, 'assumedRequests', info, sign);
     const priority = priorityOf(info.pod);
     const count = (this.#priorities.get(priority) ?? 0) + sign;
     if (count === 0) this.#priorities.delete(priority);
     else this.#priorities.set(priority, count);
+  }
+
+  #addTo(sums: Record<string, number>, field: 'requests' | 'assumedRequests', info: PodInfo, sign: 1 | -1): void {
+    for (const name in info[field]) {
+      const before = sums[name] ?? 0;
+      // a huge request has rounded the others away, so subtracting it would not bring them back
+      sums[name] =
+        before > Number.MAX_SAFE_INTEGER
+          ? this.pods.values().reduce((sum, pod) => sum + (pod[field][name] ?? 0), 0)
+          : before + sign * (info[field][name] ?? 0);
+    }
   }
 }
