@@ -14,7 +14,7 @@ import {
   type SelectedPod,
 } from './policy-allowances.ts';
 import { familyKeywords, type RulePart } from '../nftables/rule-part.ts';
-import { splitChain } from '../nftables/split-chain.ts';
+import { contentName, splitChain } from '../nftables/split-chain.ts';
 
 /** nft rejects all rules if one name exceeds 255 characters. This limit leaves room for a hash, prefix and suffix. */
 const nameCharsMax = 200;
@@ -51,14 +51,15 @@ function hostPortsPart(routes: readonly HostPortRoute[], family: Family): RulePa
 /** Returns the rules for a pod that a policy selects. The rules always let the pod reach itself. */
 function podPart({ name: pod, address, policies }: SelectedPod, family: Family): RulePart {
   const { ip } = familyKeywords[family];
-  const chains: Record<string, string[]> = {};
+  const chains: Record<string, readonly string[]> = {};
   const elements: RulePart['elements'][number][] = [];
   for (const direction of ['ingress', 'egress'] as const) {
     const own = policies.filter(({ directions }) => directions.has(direction));
     if (own.length === 0) continue;
     const name = `pod-${direction}/${shortened(pod)}`;
     const self = `${ip} ${direction === 'ingress' ? 'saddr' : 'daddr'} ${address} accept`;
-    chains[name] = [self, ...own.map((policy) => `jump ${chainOf(direction, policy)}`), 'drop'];
+    const jumps = own.map((policy) => `jump ${chainOf(direction, policy)}`);
+    Object.assign(chains, splitChain(name, [self, ...jumps, 'drop']));
     elements.push([`${direction}-pods`, address, `goto ${name}`]);
   }
   return { chains, sets: {}, elements };
@@ -91,8 +92,10 @@ class PolicyPart {
     const to = ports === undefined ? [''] : ports.map((port, i) => this.#port(port, `${id}/port${i}`));
     let accepts = to.map((port) => `${port} accept`.trim());
     if (from.length > 1 && to.length > 1) {
-      Object.assign(this.#chains, splitChain(`${id}/ports`, accepts));
-      accepts = [`jump ${id}/ports`];
+      // if this chain changed in place, the old peers would reach the new ports until their own chain follows
+      const name = contentName(id, accepts);
+      Object.assign(this.#chains, splitChain(name, accepts, id));
+      accepts = [`jump ${name}`];
     }
     return from.flatMap((peer) => accepts.map((accept) => `${peer} ${accept}`.trim()));
   }
