@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import { parseClusterConfig } from '../config/cluster-config.ts';
 import { prefersOci } from './node-network.ts';
-import { autoRuntimeOf, latestLayout, loadState, saveState } from './state.ts';
+import { autoRuntimeOf, latestLayout, loadState, loadStateOrDefaults, saveState } from './state.ts';
 
 void t.test('`runtime: auto` prefers OCI in a new cluster, and containerd in one that an older Kuorum made', (t) => {
   const dataDir = t.testdir();
@@ -51,5 +51,16 @@ void t.test('a running component keeps its layout if cluster.json is truncated, 
 void t.test('loadState says that cluster.json is missing, whichever replica has data', (t) => {
   const dataDir = t.testdir({ 'replica-4': { raft: {} } });
   t.throws(() => loadState(dataDir), /its cluster\.json is missing, but its data is there/);
+  t.end();
+});
+
+void t.test("a user's own cluster.json is not taken for a damaged cluster, which `reset` would delete", (t) => {
+  const root = t.testdir({
+    comments: { 'cluster.json': '// mine', pki: { 'my.key': 'x' } },
+    valid: { 'cluster.json': '{"region":"eu"}' },
+    damaged: { 'cluster.json': '{"formatV', pki: { 'etcd-ca.crt': 'x' } },
+  });
+  for (const name of ['comments', 'valid']) t.throws(() => loadStateOrDefaults(join(root, name)), /does not belong/);
+  t.equal(loadStateOrDefaults(join(root, 'damaged')).dataDir, join(root, 'damaged'));
   t.end();
 });

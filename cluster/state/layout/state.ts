@@ -14,6 +14,7 @@ import {
   tableFileOf,
 } from '../config/machine-table.ts';
 import type { Machines } from '../config/machine-table.ts';
+import { maybeReadJson } from '../../../base/files/read-json.ts';
 import { takenNames } from '../folders/cluster-names.ts';
 import { namesIn } from '../folders/folder-content.ts';
 import { resolveDataDir } from '../folders/linked-folder.ts';
@@ -205,7 +206,8 @@ export function loadStateOrDefaults(dataDir: string): Layout {
     return loadState(dataDir);
   } catch (error) {
     if (!(error instanceof DamagedStateError)) throw error;
-    if (takenNames(dataDir).length > 0) throw foreignState(dataDir);
+    const isJson = maybeReadJson(join(dataDir, 'cluster.json')) !== undefined; // then its format has shown that it is ours
+    if (!isJson && takenNames(dataDir).length > 0) throw foreignState(dataDir);
     return layoutOf({ ...parseClusterConfig('', dataDir), dataDir });
   }
 }
