@@ -30,7 +30,7 @@ export const runtimeBugs: readonly Bug[] = [
     edits: [
       {
         file: 'raft/runtime/wal/wal.ts',
-        find: "throw new DiskError('fdatasync', this.#currentFile, error);",
+        find: "throw new DiskError('fdatasync', this.#current.file, error);",
         replace: 'void error;',
       },
     ],
@@ -41,7 +41,7 @@ export const runtimeBugs: readonly Bug[] = [
     edits: [
       {
         file: 'raft/runtime/wal/wal.ts',
-        find: ' && this.#unsyncedFrom === this.#size;',
+        find: ' && this.#unsyncedFrom === this.#current.size;',
         replace: ';',
       },
     ],
@@ -74,7 +74,7 @@ export const runtimeBugs: readonly Bug[] = [
     edits: [
       {
         file: 'raft/runtime/wal/open-wal.ts',
-        find: 'if (scan.end < bytes.length) await truncateTail(disk, segment.file, scan.end);',
+        find: 'if (droppedBytes > 0) await truncateTail(disk, end.file, end.offset);',
         replace: 'void truncateTail;',
       },
     ],

@@ -89,8 +89,8 @@ export class SimDisk implements SimDiskControl {
       readdir: async (dir) => {
         await this.pass(life, 'name');
         if (!this.#directories.has(dir)) throw systemError('ENOENT', 'scandir', dir);
-        return [...this.#names.keys()]
-          .filter((path) => dirname(path) === dir)
+        return [...this.#names.keys(), ...this.#directories]
+          .filter((path) => path !== dir && dirname(path) === dir)
           .map((path) => path.slice(dir.length + 1));
       },
       mkdir: (dir) => name(() => this.#mkdir(dir)),
