@@ -46,3 +46,11 @@ void t.test('malicious strings are refused immediately', (t) => {
   t.equal(canonicalQuantity('1e-999999'), '1e-9', 'a value below 1e-9 rounds up to 1e-9');
   t.end();
 });
+
+void t.test('the canonical form of a huge quantity can be parsed again', (t) => {
+  for (const text of ['100e64', '1e64', '123000000e60', '1000000E']) {
+    const canonical = canonicalQuantity(text);
+    t.equal(canonicalQuantity(canonical), canonical, text);
+  }
+  t.end();
+});

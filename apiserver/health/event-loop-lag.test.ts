@@ -9,7 +9,8 @@ void t.test('the event loop gauges report a stall since the previous scrape', as
     const untilMs = systemClock.monotonicMs() + ms;
     while (systemClock.monotonicMs() < untilMs);
   };
-  for (let i = 0; i < 30; i++) {
+  // stay busy until the first sample, which may take 2 s
+  for (let i = 0; i < 45; i++) {
     compute(30);
     await sleep(20);
   }

@@ -1,5 +1,5 @@
 import { createHistogram } from 'node:perf_hooks';
-import { inBackground, systemClock } from '../../base/clock.ts';
+import { inBackground, nextWakeUpMs, systemClock } from '../../base/clock.ts';
 import { DurationHistogram } from '../../base/metrics/duration-histogram.ts';
 import { histogram, metric } from '../../base/metrics/metrics-text.ts';
 
@@ -31,7 +31,7 @@ function readCpuMs(): number {
 /** Calls `record` with how late a periodic timer fires. It samples often in a busy process, seldom in an idle one. */
 function watchLateness(record: (lateness: Lateness) => void): void {
   let cpuMs = readCpuMs();
-  let measuredMs = Infinity; // the first sample is not late: its timer waits for the next whole second
+  let measuredMs = nextWakeUpMs(systemClock.monotonicMs()); // the first period begins at a whole second
   const measure = (periodMs: number): void => {
     const nowMs = systemClock.monotonicMs();
     const lateMs = Math.max(0, nowMs - measuredMs - periodMs);
