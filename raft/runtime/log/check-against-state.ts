@@ -1,6 +1,5 @@
 import type { LogIndex } from '../../core/types.ts';
 import { CorruptFileError } from '../disk/disk-error.ts';
-import { checkHasApplied, type LogEnd } from '../wal/open-wal.ts';
 import type { SnapshotMark } from '../wal/payload.ts';
 import type { SnapshotStore } from './snapshot-store.ts';
 
@@ -8,22 +7,20 @@ import type { SnapshotStore } from './snapshot-store.ts';
 export interface LogExtent {
   readonly mark: SnapshotMark;
   readonly lastIndex: LogIndex;
-  readonly end: LogEnd;
 }
 
 /** True if the log continues from a snapshot that a state machine at `appliedIndex` has not restored yet. */
 export const isBehindSnapshot = ({ mark }: LogExtent, appliedIndex: number): boolean =>
   appliedIndex < mark.index && mark.kind !== 'boot';
 
-/** Throws CorruptFileError unless a state machine with the entries up to `applied` can continue with this log. */
+/** Throws CorruptFileError if the log begins after entry `applied`, and no snapshot file fills the gap. */
 export async function checkAgainstState(
   dataDir: string,
   log: LogExtent,
   applied: LogIndex,
   snapshots: SnapshotStore,
 ): Promise<void> {
-  const { mark, lastIndex, end } = log;
-  checkHasApplied(end, lastIndex, applied);
+  const { mark } = log;
   if (isBehindSnapshot(log, applied) && !(await snapshots.indexes()).includes(mark.index)) {
     throw new CorruptFileError(
       dataDir,

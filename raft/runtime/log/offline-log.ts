@@ -8,7 +8,7 @@ import { configurationOf, confStateOf } from '../../core/configuration.ts';
 import { emptyConfState } from '../../core/memory-storage.ts';
 import type { ConfState, Entry, HardState, LogIndex, Term } from '../../core/types.ts';
 import { systemDisk, type Disk } from '../disk/disk.ts';
-import { openWal } from '../wal/open-wal.ts';
+import { checkHasApplied, openWal, type LogEnd } from '../wal/open-wal.ts';
 import type { WalMetadata } from '../wal/payload.ts';
 import { listSegments } from '../wal/segment-files.ts';
 import type { WalWrite } from '../wal/wal.ts';
@@ -21,6 +21,7 @@ export interface OfflineLog extends LogExtent {
   readonly hardState: HardState;
   readonly entries: readonly Entry[];
   readonly lastTerm: Term;
+  readonly end: LogEnd;
   /** the configuration at the end of the log, committed or not */
   readonly confState: ConfState;
   /** the time of the last write to the newest segment, in milliseconds since 1970 */
@@ -100,6 +101,7 @@ export async function checkOfflineLog(
   applied: LogIndex,
   log: Log,
 ): Promise<void> {
+  checkHasApplied(offline.end, offline.lastIndex, applied);
   // a missing `snap` folder counts as empty, because a starting member would create it
   const disk = isMissing(join(dataDir, 'snap'))
     ? { ...readOnlyDisk, readdir: () => Promise.resolve([]) }

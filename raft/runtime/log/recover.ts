@@ -50,7 +50,7 @@ export async function recover(
   const fsync = options.unsafeNoFsync !== true;
   const metadata = { nodeId: options.id, clusterId: options.clusterId };
   const dir = join(options.dataDir, 'wal');
-  const { wal, state, end, created } = await openWal({
+  const { wal, state, created } = await openWal({
     dir,
     metadata,
     initial: initialLog(options),
@@ -65,7 +65,7 @@ export async function recover(
   });
   try {
     const snapshots = await SnapshotStore.open(join(options.dataDir, 'snap'), fsync, log, platform.disk);
-    await checkAgainstState(options.dataDir, { ...state, end }, options.stateMachine.durableIndex, snapshots);
+    await checkAgainstState(options.dataDir, state, options.stateMachine.durableIndex, snapshots);
     const applied = await restoreStateMachine(options, state, snapshots, log);
     await snapshots.prune(options.stateMachine.durableIndex);
     const { mark, lastIndex, hardState } = state;
