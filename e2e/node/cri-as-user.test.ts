@@ -1,4 +1,3 @@
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chown, mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -7,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import t from 'tap';
 import { WebSocket } from 'ws';
 import { eventually } from '../../testing/eventually.ts';
+import { LoggedProcess } from '../../testing/logged-process.ts';
 import { createCriClient } from '../../node/cri/client.ts';
 import { containerState } from '../../node/cri/types.ts';
 import { InitProcess } from '../../node/namespaces/init-process.ts';
@@ -24,12 +24,12 @@ void t.test(
   async (t) => {
     const home = await mkdtemp(join(tmpdir(), 'kuorum-user-'));
     await chown(home, nobody, nobody);
-    const env = { PATH: process.env['PATH'], HOME: home };
+    const env = ['-i', `PATH=${process.env['PATH']}`, `HOME=${home}`];
     const asUser = [`--reuid=${nobody}`, `--regid=${nobody}`, '--clear-groups', process.execPath, program, 'cri'];
-    const start = () => spawn('setpriv', asUser, { env, cwd: home, stdio: ['ignore', 'ignore', 'pipe'] });
+    const start = () => new LoggedProcess('env', [...env, 'setpriv', ...asUser], { cwd: home });
     const client = createCriClient(`unix://${home}/.local/share/kuorum/cri/kuorum-cri.sock`);
     const isUp = (): Promise<unknown> =>
-      eventually('the runtime answers', () =>
+      runtime.untilReady('the runtime', () =>
         client.call('Version', {}).then(
           () => true,
           () => false,
@@ -42,11 +42,6 @@ void t.test(
       await new InitProcess(join(home, '.local/share/kuorum/cri/namespaces')).kill();
       await rm(home, { recursive: true, force: true });
     });
-    const stop = async (): Promise<unknown[]> => {
-      const ended = once(runtime, 'exit');
-      runtime.kill();
-      return ended;
-    };
     await isUp();
     const image = { image: 'kuorum.dev/hello' };
     const pod = podNamed('hello', join(home, 'logs'));
@@ -62,11 +57,11 @@ void t.test(
     await once(socket, 'close');
     t.match(heard, /^0\n/, 'the exec URL is reachable from outside the namespaces');
 
-    t.strictSame(await stop(), [0, null]);
+    t.equal(await runtime.exit('SIGTERM'), 0);
     runtime = start();
     await isUp();
     t.match((await client.call('ContainerStatus', { containerId })).status, { state: containerState.running });
     await client.call('RemovePodSandbox', { podSandboxId });
-    t.strictSame(await stop(), [0, null]);
+    t.equal(await runtime.exit('SIGTERM'), 0);
   },
 );

@@ -48,8 +48,7 @@ ip link set lo up`;
 
 /**
  * The script of the init process in a set of namespaces. It reads the names of scripts from the FIFO `commands`, and
- * runs them. It ignores SIGCHLD, so the kernel reaps its children. On SIGTERM it exits, which kills all processes in
- * the namespaces.
+ * runs them. It reaps its children. On SIGTERM it exits, which kills all processes in the namespaces.
  */
 export const serve = readFileSync(new URL('./serve-commands.sh', import.meta.url), 'utf8');
 

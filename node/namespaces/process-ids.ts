@@ -1,4 +1,5 @@
 import { readFileSync, readdirSync } from 'node:fs';
+import { processStateOf } from '../../base/system/process-table.ts';
 import { undefinedUnlessShortage } from '../../base/system/shortage.ts';
 
 export interface ProcessNumbers {
@@ -15,7 +16,10 @@ export function numbersIn(text: string): ProcessNumbers {
   return { pid, parent: Number(field('PPid')), own: Number(field('NSpid').split(/\s+/).at(-1)) || pid };
 }
 
-/** Returns our PID for the child of `parent` that has the PID `own` in its own namespace, or undefined if it exited. */
+/**
+ * Returns our PID for the child of `parent` that has the PID `own` in its own namespace, or undefined if it exited.
+ * A zombie has exited too: dash misses a SIGCHLD that arrives just before it waits for input, and reaps much later.
+ */
 export function childOf(parent: number, own: number): number | undefined {
   for (const name of readdirSync('/proc')) {
     if (!/^\d+$/.test(name)) continue;
@@ -27,7 +31,7 @@ export function childOf(parent: number, own: number): number | undefined {
       continue; // the process has just ended
     }
     const numbers = numbersIn(text);
-    if (numbers.parent === parent && numbers.own === own) return numbers.pid;
+    if (numbers.parent === parent && numbers.own === own && processStateOf(numbers.pid) !== 'gone') return numbers.pid;
   }
   return undefined;
 }
