@@ -283,3 +283,21 @@ void t.test('a volume stays attached until it is removed from its node’s statu
   server.intercept = () => undefined;
   await eventually('the volume is detached', () => attachments().length === 0);
 });
+
+for (const volumeHandle of [undefined, 'another']) {
+  void t.test(`a mounted disk stays attached if its volume is ${volumeHandle ? 'replaced' : 'removed'}`, async (t) => {
+    const { store, create, patch, attachments } = await withMountedVolume(t);
+    const name = attachments()[0]?.metadata?.name ?? '';
+    const listed = () => (store.get(nodes, '', 'n1') as Node).status?.volumesAttached ?? [];
+    store.delete(persistentVolumes, '', 'pv', undefined);
+    if (volumeHandle)
+      create(persistentVolumes, { metadata: { name: 'pv' }, spec: { csi: { driver: 'disks', volumeHandle } } });
+    await sleep(100);
+    patch(volumeAttachments, name, { status: { attached: true } });
+    await eventually('the disk is listed', () => listed().length > 0);
+    t.strictSame(listed(), [{ name: 'kubernetes.io/csi/disks^v', devicePath: '' }]);
+    t.ok(store.find(volumeAttachments, '', name));
+    patch(nodes, 'n1', { status: { volumesInUse: [] } });
+    await eventually('the disk is detached', () => !store.find(volumeAttachments, '', name));
+  });
+}

@@ -23,7 +23,7 @@ import {
   volumeAttachments,
 } from '../../../client/resources.ts';
 import { keyOf, type KubeClient, type Lister, type ResourceClient } from '../../../client/types.ts';
-import { attachmentName, uniqueVolumeName } from '../../../client/volume-attachment.ts';
+import { attachmentName, mountedNameOf, uniqueVolumeName } from '../../../client/volume-attachment.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { keyReconciler } from '../key-reconciler.ts';
 import { changed, watch } from '../watch.ts';
@@ -78,8 +78,8 @@ const isManaged = (node: Node | undefined): boolean =>
   node?.metadata?.annotations?.['volumes.kubernetes.io/controller-managed-attach-detach'] !== undefined;
 
 /** False while we wait for the unmount. A force-deleted pod's volume stays mounted, and detaching can lose writes. */
-function mayDetach(node: Node | undefined, uniqueName: string, leftMs: number): boolean {
-  if (!node?.status?.volumesInUse?.includes(uniqueName)) return true;
+function mayDetach(attachment: VolumeAttachment, node: Node | undefined, leftMs: number): boolean {
+  if (!node || mountedNameOf(attachment, node) === undefined) return true;
   return hasTaint(node, outOfServiceTaint) || (leftMs <= 0 && !isReady(node));
 }
 
@@ -197,7 +197,11 @@ export function attachDetachController(context: ControllerContext): Controller {
   const volumeNamed = (name: string): PersistentVolume | undefined => volumes.get(name);
   const uniqueNameOf = (attachment: VolumeAttachment): string => {
     const csi = volumeNamed(volumeOf(attachment))?.spec?.csi;
-    return csi ? uniqueVolumeName(csi.driver, csi.volumeHandle) : '';
+    const { nodeName } = attachment.spec;
+    if (csi && attachmentName(csi, nodeName) === keyOf(attachment))
+      return uniqueVolumeName(csi.driver, csi.volumeHandle);
+    // a user has removed the PersistentVolume, or replaced it with one for another disk
+    return mountedNameOf(attachment, knownNodes.get(nodeName)) ?? '';
   };
   const recordEvents = attachEvents(context.recorder('attachdetach-controller'));
   let knownNodes = new Map<string, Node>();
@@ -222,8 +226,7 @@ export function attachDetachController(context: ControllerContext): Controller {
       const unwanted = ours.filter((each) => !wanted.has(keyOf(each)));
       deadlinesMs = new Map(unwanted.map(keyOf).map((name) => [name, deadlinesMs.get(name) ?? nowMs + unmountMsMax]));
       const leftMsOf = (each: VolumeAttachment): number => (deadlinesMs.get(keyOf(each)) ?? 0) - nowMs;
-      const isDue = (each: VolumeAttachment, node?: Node): boolean =>
-        mayDetach(node, uniqueNameOf(each), leftMsOf(each));
+      const isDue = (each: VolumeAttachment, node?: Node): boolean => mayDetach(each, node, leftMsOf(each));
       const due = new Set(unwanted.filter((each) => isDue(each, knownNodes.get(each.spec.nodeName))));
       for (const each of unwanted)
         if (!due.has(each) && leftMsOf(each) > 0) controller.enqueue(everything, leftMsOf(each));

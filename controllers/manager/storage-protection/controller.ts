@@ -19,7 +19,7 @@ export function claimProtectionController(context: ControllerContext): Controlle
   const running = context.informers.informer(pods);
   running.addIndex(blockedIndex, usesOf);
   const claims = context.informers.informer(persistentVolumeClaims).lister;
-  /** terminating claims that the server showed as unused. They stay so, because no kubelet starts a pod with one */
+  /** terminating claims that the server showed as unused. They stay so, because the scheduler places no pod with one */
   const unused = new WeakSet<PersistentVolumeClaim>();
   const protection = protectionController(context, {
     name: 'pvcprotection',

@@ -9,7 +9,7 @@ const isShutDown = ({ metadata }: Pod): boolean =>
 
 /**
  * Returns a key for each claim that this pod keeps from being deleted. An unscheduled pod keeps none, because no
- * kubelet starts a pod whose claim is being deleted. An ephemeral volume's key includes the pod's uid, because the pod
+ * pod is scheduled while its claim is being deleted. An ephemeral volume's key includes the pod's uid, because the pod
  * cannot use a claim of that name that it does not own, such as that of an earlier pod.
  */
 export function usesOf(pod: Pod): string[] {

@@ -188,3 +188,24 @@ void t.test('the node removes the volume folders listed in its annotations, and 
   await t.rejects(stat(join(volumes.folder, gone ?? '')));
   t.ok(await stat(join(volumes.folder, stays ?? '')));
 });
+
+void t.test('a claim is not mounted if the pod would not protect it from deletion', async (t) => {
+  const folder = t.testdir();
+  const place = { folder, standIns: folder, isReadOnly: false, note: () => {}, warn: () => {} };
+  const mount = (metadata: object, source: object) => {
+    const found = claim('c');
+    const sources = {
+      claim: async () => ({ ...found, metadata: { ...found.metadata, ...metadata } }),
+      volume: async () => volume('c', { local: { path: folder } }),
+    } as Partial<PodSources> as PodSources;
+    const spec = { containers: [], volumes: [{ name: 'v', ...source }] };
+    return claimedPath(sources, { metadata: { ...pod.metadata, uid: 'own' }, spec }, 'v', 'c', place);
+  };
+  const ownedBy = (uid: string) => ({ ownerReferences: [{ uid, controller: true }] });
+  t.equal(await mount(ownedBy('own'), { ephemeral: {} }), folder);
+  await t.rejects(mount(ownedBy('earlier'), { ephemeral: {} }), /PVC ns\/c was not created for pod ns\/p/);
+  await t.rejects(mount({}, { ephemeral: {} }), /pod is not owner/);
+  const deletionTimestamp = '2020-01-01T00:00:00Z';
+  t.equal(await mount({ deletionTimestamp, finalizers: ['kubernetes.io/pvc-protection'] }, {}), folder);
+  await t.rejects(mount({ deletionTimestamp, finalizers: ['other'] }, {}), /is being deleted/);
+});

@@ -5,6 +5,7 @@ import { amountOf } from '../../../api/pods/pod-resources.ts';
 import type { PersistentVolume, PersistentVolumeClaim, PersistentVolumeSpec, Pod } from '../../../api/types/core-v1.ts';
 import { isClaimBound, isVolumeFor, provisionedBy } from '../../../api/volumes/binding.ts';
 import { localProvisioner } from '../../../api/volumes/local-volumes.ts';
+import { controllerOf, keyOf } from '../../../client/types.ts';
 import { hostPathOf, type HostPathPlace } from './host-path.ts';
 import { mountDevice } from './local-device.ts';
 import type { LocalVolumes } from './local-volumes.ts';
@@ -33,6 +34,18 @@ export interface MountPlace extends HostPathPlace {
   /** true if another pod on this node has mounted the volume */
   readonly isShared?: boolean;
   readonly warn: (message: string, reason: string) => void;
+}
+
+/** Throws if the pod would not protect the claim from deletion. The scheduler has not checked a pod with `nodeName`. */
+function checkUsable(claim: PersistentVolumeClaim, pod: Pod, volumeName: string): void {
+  const { deletionTimestamp, finalizers } = claim.metadata ?? {};
+  if (deletionTimestamp && !finalizers?.includes('kubernetes.io/pvc-protection'))
+    throw new MissingSourceError(`volume: PVC ${keyOf(claim)} is being deleted`);
+  const isEphemeral = pod.spec?.volumes?.some(({ name, ephemeral }) => name === volumeName && ephemeral);
+  if (isEphemeral && controllerOf(claim)?.uid !== pod.metadata?.uid)
+    throw new MissingSourceError(
+      `volume: PVC ${keyOf(claim)} was not created for pod ${keyOf(pod)} (pod is not owner)`,
+    );
 }
 
 /** Throws if a container mounts a block volume, or uses a file system as a device. */
@@ -106,6 +119,7 @@ export async function claimedPath(
 ): Promise<string> {
   const claim = await sources.claim(pod.metadata?.namespace ?? '', claimName);
   if (claim === undefined) throw new MissingSourceError(`volume: persistentvolumeclaim "${claimName}" not found`);
+  checkUsable(claim, pod, volumeName);
   if (!isClaimBound(claim)) throw new MissingSourceError(`volume: persistentvolumeclaim "${claimName}" is not bound`);
   const volume = await sources.volume(claim.spec?.volumeName ?? '');
   if (volume?.spec?.claimRef === undefined || !isVolumeFor(volume, claim)) {

@@ -10,7 +10,8 @@ import { silentLog } from '../../../../base/log.ts';
 import { seededRandom } from '../../../../base/random.ts';
 import type { EventRecorder } from '../../../../client/events.ts';
 import { createKubeClient } from '../../../../client/kube-client.ts';
-import { csiDrivers, csiNodes, nodes } from '../../../../client/resources.ts';
+import { csiDrivers, csiNodes, nodes, volumeAttachments } from '../../../../client/resources.ts';
+import { attachmentName } from '../../../../client/volume-attachment.ts';
 import { eventually } from '../../../../testing/eventually.ts';
 import { FakeApiServer } from '../../../../client/testing/fake-api-server.ts';
 import { serveGrpc } from '../../../../wire/grpc/frames/grpc-server.ts';
@@ -34,7 +35,7 @@ type Handle = (call: string, volumeId: string, targetPath: string) => Promise<vo
 
 /** Starts the CSI part of a kubelet. `plug` starts a mock driver with its socket below `plugins_registry`. */
 async function start(test: Test, handle: Handle = () => Promise.resolve()) {
-  const server = new FakeApiServer([nodes, csiNodes, csiDrivers]);
+  const server = new FakeApiServer([nodes, csiNodes, csiDrivers, volumeAttachments]);
   const client = createKubeClient({ servers: [await server.listen()] });
   const dataDir = await mkdtemp(join(tmpdir(), 'csi-'));
   const node = server.store.create(nodes, '', { metadata: { name: 'n1' } });
@@ -82,7 +83,14 @@ async function start(test: Test, handle: Handle = () => Promise.resolve()) {
   };
   const describe = (spec: object) =>
     server.store.create(csiDrivers, '', { metadata: { name: driver }, spec } as object);
-  return { ...storage, plug, nodeIds, describe, podDir: (uid: string) => join(dataDir, 'pods', uid) };
+  return {
+    ...storage,
+    store: server.store,
+    plug,
+    nodeIds,
+    describe,
+    podDir: (uid: string) => join(dataDir, 'pods', uid),
+  };
 }
 
 for (const seed of [1, 2, 3]) {
@@ -241,4 +249,18 @@ void t.test('a damaged vol_data.json blocks only its own volume, and the error n
   await rm(record);
   for (const uid of ['damaged', 'sharing']) await volumes.unpublishAll(podDir(uid));
   t.strictSame(volumes.inUse, [], 'deleting the file ends the blockage');
+});
+
+void t.test('a volume is not mounted while it is being detached', async (t) => {
+  const calls: string[] = [];
+  const { volumes, plug, podDir, store } = await start(t, async (call) => void calls.push(call));
+  await plug('mock.sock', 'id');
+  const name = attachmentName({ driver, volumeHandle: 'disk' }, 'n1');
+  store.create(volumeAttachments, '', { metadata: { name, finalizers: ['attacher'] } });
+  store.patch(volumeAttachments, '', name, { status: { attached: true } }, '');
+  const mount = (uid: string) => volumes.publishPersistent(podWith(uid, 'disk'), podDir(uid), claimed('disk'));
+  await mount('a');
+  store.delete(volumeAttachments, '', name, undefined);
+  await t.rejects(mount('b'), /is being detached/);
+  t.strictSame(calls, ['stage', 'publish']);
 });

@@ -243,7 +243,7 @@ export class CsiVolumes {
   async #stage(pod: Pod, podDir: string, mounting: Mounting): Promise<void> {
     const { wanted, socket, stagingPath, targetPath } = mounting;
     const { source } = wanted;
-    const publishContext = await this.#publishContext(mounting);
+    await this.#publishContext(mounting); // do not report a volume as in use before it is attached
     const folder = join(podVolumes(podDir), wanted.name);
     await mkdir(folder, { recursive: true, mode: 0o750 });
     const { driver: driverName, volumeHandle } = source;
@@ -252,6 +252,8 @@ export class CsiVolumes {
     this.#inUse.add(uniqueVolumeName(driverName, volumeHandle));
     if (isAttached(mounting)) await this.#options.reportInUse();
     if (stagingPath === '') return;
+    // read it again, because a detach may have begun before the report
+    const publishContext = await this.#publishContext(mounting);
     await mkdir(stagingPath, { recursive: true, mode: 0o750 });
     const secrets = await secretsOf(this.#options.sources, source.nodeStageSecretRef);
     const volumeContext = source.volumeAttributes ?? {};
@@ -297,6 +299,8 @@ export class CsiVolumes {
     const { client, nodeName } = this.#options;
     const name = attachmentName(source, nodeName);
     const found = await ifFound(client.resource<VolumeAttachment>(volumeAttachments).get(name));
+    if (found?.metadata?.deletionTimestamp)
+      throw new MissingSourceError(`volume ${source.volumeHandle} is being detached from the node`);
     if (found?.status?.attached) return found.status.attachmentMetadata ?? {};
     const why = found?.status?.attachError?.message;
     throw new MissingSourceError(
