@@ -205,7 +205,7 @@ export class NodeKubelet implements Kubelet {
 
   /** Cleans up the containers and files of pods that were deleted while no kubelet ran. */
   async #removeLeftovers(): Promise<void> {
-    await this.#pods.synced();
+    await Promise.all([this.#pods.synced(), this.#services.staticPods.listed()]);
     this.#synced = true;
     const known = new Set(this.#podList().map(({ metadata }) => metadata?.uid));
     for (const uid of [...this.#lifecycle.uids(), ...(await this.#files.uids())]) {

@@ -1,10 +1,11 @@
+import { globSync } from 'node:fs';
 import { mkdtemp, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import { silentLog } from '../../../base/log.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
-import { systemClock } from '../../../base/clock.ts';
+import { sleep, systemClock } from '../../../base/clock.ts';
 import { nodes, pods } from '../../../client/resources.ts';
 import { FakeStatus } from '../../../client/testing/fake-store.ts';
 import { eventually } from '../../../testing/eventually.ts';
@@ -219,4 +220,25 @@ void t.test('an edited static pod starts as soon as the old one has ended', asyn
   await writeFile(file, manifest('app:2'));
   statics.recheck();
   await eventually('the new pod runs', () => images.includes('app:2'));
+});
+
+void t.test('a static pod keeps its files and its mirror if the manifests are unreadable at the start', async (t) => {
+  const volume = '    volumeMounts: [{ name: v, mountPath: /v }]\n  volumes: [{ name: v, emptyDir: {} }]\n';
+  const folder = t.testdir({ real: { 'web.yaml': `${manifest('app')}${volume}` } });
+  const staticPodPath = join(folder, 'link');
+  const linkTo = async (target: string) => {
+    await rm(staticPodPath, { force: true });
+    await symlink(target, staticPodPath);
+  };
+  await linkTo('real');
+  const node = await startNode(t, { settings: { ...localSettings, staticPodPath, fileCheckFrequency: 50 } });
+  await eventually('the pod runs', () => node.phase('web-n1') === 'Running');
+  const find = (name: string) => globSync(`${node.dataDir}/pods/**/${name}`);
+  await writeFile(join(find('v')[0]!, 'data'), '');
+  await node.restart(() => linkTo('link'));
+  await sleep(1000);
+  t.equal(node.phase('web-n1'), 'Running');
+  t.equal(find('v/data').length, 1);
+  await linkTo('missing');
+  await eventually('the pod is removed once the path can be read', () => find('v/data').length === 0);
 });

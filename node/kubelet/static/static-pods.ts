@@ -45,6 +45,8 @@ export class StaticPods {
   #files: ReadonlyMap<string, string> = new Map();
   /** the uids of mirror pods that this kubelet has seen in a phase other than Succeeded or Failed */
   readonly #ownMirrors = new Set<string>();
+  readonly #firstList = Promise.withResolvers<void>();
+  #isListed = false;
   #rounds: PeriodicTask | undefined;
   #isRecheckPending = false;
   #cancelRecheck: (() => void) | undefined;
@@ -64,6 +66,11 @@ export class StaticPods {
     const options = { clock, log, what, periodMs: path === '' ? undefined : periodMs };
     this.#rounds = new PeriodicTask(options, () => this.#sync()).schedule();
     if (this.#isRecheckPending) void this.#rounds.now();
+  }
+
+  /** Resolves when the path has been readable once. Until then, any unknown pod may be a static pod. */
+  listed(): Promise<void> {
+    return this.#firstList.promise;
   }
 
   async stop(): Promise<void> {
@@ -91,7 +98,7 @@ export class StaticPods {
     this.#isRecheckPending = false;
     await this.#read();
     this.#run();
-    if (this.#options.node() === undefined) return; // the node is not registered yet
+    if (this.#options.node() === undefined || !this.#isListed) return;
     const mirrors = this.#options.apiPods.list().filter(isMirror);
     for (const uid of this.#ownMirrors)
       if (!mirrors.some((pod) => pod.metadata?.uid === uid)) this.#ownMirrors.delete(uid);
@@ -101,9 +108,8 @@ export class StaticPods {
 
   async #read(): Promise<void> {
     const { path, nodeName, log } = this.#options;
-    if (path === '') return;
     const before = this.#found;
-    const found = await readManifests(path, nodeName);
+    const found = path === '' ? before : await readManifests(path, nodeName);
     for (const [file, problem] of found.problems) {
       if (before.problems.get(file) !== problem) log.error({ file, problem }, 'cannot run the static pod of this file');
     }
@@ -113,6 +119,7 @@ export class StaticPods {
     this.#wanted = new Map([...kept, ...found.pods]);
     this.#files = new Map([...this.#files, ...found.files].filter(([key]) => this.#wanted.has(key)));
     this.#found = found;
+    this.#isListed ||= !problems.has(path);
   }
 
   /** Runs the pods. If a file changes, the new pod starts after the old one has terminated. */
@@ -136,6 +143,7 @@ export class StaticPods {
       const mirror = this.#mirrorOf(pod);
       runner.set(mirror ? { ...pod, status: mirror.status } : pod, mirror?.metadata?.uid ?? '');
     }
+    if (this.#isListed) this.#firstList.resolve();
   }
 
   #mirrorOf(pod: Pod): Pod | undefined {
