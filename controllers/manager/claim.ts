@@ -53,7 +53,7 @@ export async function claimObjects<T extends KubeObject, O extends KubeObject>(c
     else if (decision === 'release') await release(claim, object);
     else if (decision === 'adopt') {
       // Before the first adoption, get the owner from the API server: the cache may not show its deletion yet.
-      ownerChecked ??= assertOwnerStays(claim);
+      ownerChecked ??= assertOwnerStays(claim.ownerResource, claim.owner);
       await ownerChecked;
       const adopted = await adopt(claim, object);
       if (adopted) kept.push(adopted);
@@ -62,11 +62,11 @@ export async function claimObjects<T extends KubeObject, O extends KubeObject>(c
   return kept;
 }
 
-async function assertOwnerStays<T extends KubeObject, O extends KubeObject>(claim: Claim<T, O>): Promise<void> {
-  const { name = '', namespace, uid } = claim.owner.metadata ?? {};
-  const fresh = await claim.ownerResource.get(name, namespace);
-  if (fresh.metadata?.uid !== uid)
-    throw new Error(`original ${claim.ownerResource.ref.kind} ${namespace}/${name} is gone`);
+/** Call this before `owner` becomes an object's owner. Throws if the server shows that it is deleted. */
+export async function assertOwnerStays<O extends KubeObject>(resource: ResourceClient<O>, owner: O): Promise<void> {
+  const { name = '', namespace, uid } = owner.metadata ?? {};
+  const fresh = await resource.get(name, namespace);
+  if (fresh.metadata?.uid !== uid) throw new Error(`original ${resource.ref.kind} ${namespace}/${name} is gone`);
   if (fresh.metadata?.deletionTimestamp) throw new Error(`${namespace}/${name} has just been deleted`);
 }
 

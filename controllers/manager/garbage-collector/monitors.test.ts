@@ -12,7 +12,7 @@ const widgets = { group: 'example.com', version: 'v1', resource: 'widgets', kind
 const path = '/apis/example.com/v1/widgets';
 
 /** Starts a garbage collector. The Secret `top` owns a widget, which owns the Secret `leaf`. */
-async function widgetCluster(test: Test) {
+async function widgetCluster(test: Test, discoveryPeriodMs = 50) {
   const served: ResourceRef[] = [secrets, widgets];
   const server = new FakeApiServer(served);
   const { store } = server;
@@ -27,7 +27,7 @@ async function widgetCluster(test: Test) {
   create(secrets, 'lost', { ...widget, uid: 'no-such-uid' });
   const client = createKubeClient({ servers: [await server.listen()] });
   const controllers = ['garbage-collector-controller'];
-  const settings = { discoveryPeriodMs: 50 };
+  const settings = { discoveryPeriodMs };
   const manager = startControllerManager({ client, identity: 'm', leaderElect: false, controllers, settings, log });
   test.teardown(async () => {
     await manager.stop();
@@ -36,7 +36,7 @@ async function widgetCluster(test: Test) {
   });
   await deleted('lost');
   await eventually('widgets are watched', () => server.isWatched(path));
-  return { served, server, store, deleted };
+  return { served, server, store, create, deleted };
 }
 
 void t.test('an object that is deleted while its kind changes its version does not block its owner', async (t) => {
@@ -65,3 +65,13 @@ void t.test(
     await t.resolves(deleted('leaf'));
   },
 );
+
+void t.test('orphaning also frees a dependent whose kind is newer than the last discovery', async (t) => {
+  const { served, store, create, deleted } = await widgetCluster(t, 3_600_000);
+  const gadgets = { ...widgets, resource: 'gadgets', kind: 'Gadget' };
+  served.push(gadgets);
+  create(gadgets, 'gadget', create(secrets, 'owner'));
+  store.delete(secrets, 'default', 'owner', { propagationPolicy: 'Orphan' });
+  await deleted('owner');
+  t.equal(store.get(gadgets, 'default', 'gadget').metadata?.ownerReferences, undefined);
+});

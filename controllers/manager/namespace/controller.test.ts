@@ -1,6 +1,7 @@
 import t from 'tap';
 import { sleep, systemClock, type Clock } from '../../../base/clock.ts';
 import { configMaps, namespaces, pods, services } from '../../../client/resources.ts';
+import { FakeStatus } from '../../../client/testing/fake-store.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { startCluster } from '../testing/cluster.ts';
 
@@ -54,4 +55,19 @@ void t.test('a namespace that is stuck in Terminating is checked less often', as
   t.notOk(delaysMs.includes(8_000));
   aheadMs = 3_600_000;
   await eventually('it is checked again later', () => delaysMs.includes(8_000));
+});
+
+void t.test('the other objects of a namespace stay while the deletion of its pods is refused', async (t) => {
+  const { server, store } = await startCluster(t, { controllers: ['namespace-controller'], leaderElect: false });
+  let refusals = 0;
+  server.intercept = (method, path) =>
+    method === 'DELETE' && path.includes('/pods') && ++refusals ? new FakeStatus(403, 'Forbidden', 'no') : undefined;
+  store.create(namespaces, '', { metadata: { name: 'team' } });
+  store.create(pods, 'team', { metadata: { name: 'p' } });
+  store.create(configMaps, 'team', { metadata: { name: 'c' } });
+  store.delete(namespaces, '', 'team', undefined);
+  await eventually('a second attempt', () => refusals >= 2);
+  t.ok(store.find(configMaps, 'team', 'c'));
+  server.intercept = () => undefined;
+  await eventually('the namespace is gone', () => !store.find(namespaces, '', 'team'));
 });

@@ -100,7 +100,7 @@ class NamespaceEmptier {
     };
     // delete pods first, so that none runs without its ConfigMaps or network policies: https://kep.k8s.io/5080
     await emptyAll(resources.filter(isPods));
-    if (remaining.size === 0) {
+    if (remaining.size === 0 && deleteFailures.length === 0) {
       const others = resources.filter((resource) => !isPods(resource));
       await Promise.all(Array.from({ length: parallelResources }, () => emptyAll(others)));
     }

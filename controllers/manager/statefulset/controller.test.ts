@@ -201,3 +201,30 @@ void t.test('a change of a claim’s owners that a policy refuses is reported an
   server.intercept = () => undefined;
   await eventually('the claim has no owner', () => !isOwned());
 });
+
+void t.test('a set that is deleted during its sync does not become the owner of a claim', async (test) => {
+  const controllers = ['statefulset-controller'];
+  const { store, server, create, patch, list } = await startCluster(test, { controllers, leaderElect: false });
+  const spec = {
+    selector: { matchLabels: template('db').metadata.labels },
+    template: template('db'),
+    volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: {} }],
+    persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' },
+  };
+  create(statefulSets, { metadata: { name: 'db' }, spec: { ...spec, replicas: 1 } });
+  const owners = () => list(persistentVolumeClaims)[0]?.metadata?.ownerReferences;
+  await eventually('the set owns the claim', () => owners() !== undefined);
+  // the server deletes the set just before it answers the controller's next request for the claim or the set
+  server.intercept = (_, path) => {
+    if (/\/(data-db-0|db)$/.test(path) && !list(statefulSets)[0]?.metadata?.deletionTimestamp)
+      store.delete(statefulSets, 'default', 'db', { propagationPolicy: 'Orphan' });
+    return undefined;
+  };
+  patch(persistentVolumeClaims, 'data-db-0', { metadata: { ownerReferences: null } });
+  await eventually('the set is deleted', () => {
+    patch(pods, 'db-0', { metadata: { annotations: { wake: String(performance.now()) } } });
+    return list(statefulSets)[0]?.metadata?.deletionTimestamp;
+  });
+  await sleep(200);
+  test.equal(owners(), undefined);
+});

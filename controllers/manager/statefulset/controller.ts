@@ -9,7 +9,7 @@ import type { EventRecorder } from '../../../client/events.ts';
 import { persistentVolumeClaims, pods, statefulSets } from '../../../client/resources.ts';
 import { keyOf, type Lister, type ResourceClient } from '../../../client/types.ts';
 import type { Requeue } from '../../../client/work-queue.ts';
-import { patchOwners } from '../claim.ts';
+import { assertOwnerStays, patchOwners } from '../claim.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { OwnedPods } from '../owned-pods.ts';
 import { untilAvailableMs } from '../pod-state.ts';
@@ -205,6 +205,8 @@ class Members {
       }
       const owners = claimOwners(set, pod, !isWanted(set, ordinal), claim);
       if (owners === undefined) continue;
+      // the set may have been deleted during this sync, and the garbage collector may have just orphaned the claim
+      if (owners.some(({ uid }) => uid === set.metadata?.uid)) await assertOwnerStays(this.#setClient, set);
       try {
         await patchOwners(this.#claimClient, claim, owners);
       } catch (error) {
