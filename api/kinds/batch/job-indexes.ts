@@ -58,9 +58,12 @@ function intervalsOf(text: string, completions: number): Interval[] {
 export function overlapOf(completed: string, failed: string, completions: number): number | undefined {
   if (completed === '' || failed === '') return undefined;
   const others = intervalsOf(failed, completions);
+  let next = 0;
   for (const [first, last] of intervalsOf(completed, completions)) {
-    const other = others.find(([from, to]) => first <= to && from <= last);
-    if (other !== undefined) return Math.max(first, other[0]);
+    // both lists ascend, so an interval that ends before this one also ends before the later ones
+    while ((others[next]?.[1] ?? Infinity) < first) next++;
+    const other = others[next];
+    if (other !== undefined && other[0] <= last) return Math.max(first, other[0]);
   }
   return undefined;
 }
