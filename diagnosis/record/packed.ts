@@ -22,6 +22,8 @@ export interface PackedTogether {
 /** zlib's window size: it uses only this many bytes at the end of a dictionary. */
 const windowBytes = 32 * 1024;
 const level = 4;
+/** Reading one string unpacks its whole block, so a block must not grow with the list. */
+const blockStringsMax = 64;
 /** Separates the strings that are compressed together. Compact JSON never contains a line break. */
 const separator = '\n';
 
@@ -30,10 +32,14 @@ const inflated = (packed: Packed): string => inflateRawSync(Buffer.from(packed, 
 
 export const pack = (text: string): Packed => deflateRawSync(text, { level }).toString('latin1');
 
-/** Compresses several JSON strings together as one block. */
+/** Compresses JSON strings together, in blocks. */
 export function packTogether(all: readonly string[]): PackedTogether[] {
-  const texts = pack(all.join(separator));
-  return all.map((_, index) => ({ texts, index }));
+  let texts = '';
+  return all.map((_, i) => {
+    const index = i % blockStringsMax;
+    if (index === 0) texts = pack(all.slice(i, i + blockStringsMax).join(separator));
+    return { texts, index };
+  });
 }
 
 /** Caches the last unpacked block, because its strings are often read one after the other. */
