@@ -66,7 +66,7 @@ export class RecordView implements ClusterView {
 
   pods(namespace: string, selector: LabelMatcher): Pod[] {
     const seen = new Set<string>();
-    const candidates = this.#cached('pods', `active in ${namespace}`, () =>
+    const candidates = this.cached('pods', `active in ${namespace}`, () =>
       this.#ofKind('pods', namespace).filter(
         ({ isFinished, lastChange }) => !isFinished || (lastChange?.atMs ?? 0) > this.#atMs,
       ),
@@ -84,17 +84,17 @@ export class RecordView implements ClusterView {
   }
 
   firstMatch(kind: string, namespace: string, selector: LabelMatcher): AnyObject | undefined {
-    const all = this.#cached(kind, `in ${namespace}`, () => this.#ofKind(kind, namespace).sort(byLink));
+    const all = this.cached(kind, `in ${namespace}`, () => this.#ofKind(kind, namespace).sort(byLink));
     const link = all.find(({ labels }) => selector.matches(labels))?.link;
     return link && this.get(kind, link.namespace, link.name);
   }
 
   namesakes(kind: string, name: string): readonly ObjectLink[] {
-    return this.#cached(kind, 'by name', () => Map.groupBy(this.links(kind, ''), (link) => link.name)).get(name) ?? [];
+    return this.cached(kind, 'by name', () => Map.groupBy(this.links(kind, ''), (link) => link.name)).get(name) ?? [];
   }
 
   usersOf(claim: WithMetadata): readonly string[] {
-    const users = this.#cached('pods', `claim users in ${namespaceOf(claim)}`, () => {
+    const users = this.cached('pods', `claim users in ${namespaceOf(claim)}`, () => {
       const found = new Map<string, string[]>();
       for (const pod of listOf<Pod>(this, 'pods', namespaceOf(claim)))
         if (pod.spec?.nodeName)
@@ -117,8 +117,7 @@ export class RecordView implements ClusterView {
     return container === undefined ? notes : notes.filter((note) => (note.container ?? container) === container);
   }
 
-  /** Computes a value once for all views that share the cache, and again after an object of `kind` has changed. */
-  #cached<T>(kind: string, what: string, compute: () => T): T {
+  cached<T>(kind: string, what: string, compute: () => T): T {
     this.read.add(kind);
     const key = `${kind} ${what}`;
     const version = this.#record.versionOf(kind);

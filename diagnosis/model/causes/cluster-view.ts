@@ -36,6 +36,11 @@ export interface ClusterView {
   rootOf(object: WithMetadata): ObjectLink;
   /** Returns an object's events, oldest first. If `container` is given, omits events about other containers. */
   events(object: WithMetadata, container?: string): readonly EventNote[];
+  /**
+   * Computes a value once for the checks of all objects, and again after an object of `kind` has changed. `compute`
+   * must read no other kind and no events, and `what` must name all its other inputs.
+   */
+  cached<T>(kind: string, what: string, compute: () => T): T;
 }
 
 export const jobKind = 'jobs.batch';
@@ -55,8 +60,11 @@ export const builtInOwner = ({ metadata }: WithMetadata, kind: string): { readon
 export const msSince = (time: string | null | undefined, { nowMs }: ClusterView): number =>
   Math.max(0, nowMs - Date.parse(time ?? '')) || 0;
 
-export const listOf = <T = AnyObject>(cluster: ClusterView, kind: string, namespace = ''): T[] =>
-  cluster.links(kind, namespace).flatMap((link) => cluster.get<T>(kind, link.namespace, link.name) ?? []);
+// oxlint-disable-next-line no-unnecessary-type-parameters -- the kind decides the type
+export const listOf = <T = AnyObject>(cluster: ClusterView, kind: string, namespace = ''): readonly T[] =>
+  cluster.cached(kind, `objects in ${namespace}`, () =>
+    cluster.links(kind, namespace).flatMap((link) => cluster.get<T>(kind, link.namespace, link.name) ?? []),
+  );
 
 const namedMax = 5;
 

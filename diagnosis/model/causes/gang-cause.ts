@@ -43,19 +43,21 @@ export function gangCause(pod: Pod, cluster: ClusterView): Cause | undefined {
   }
   if (group === undefined) return missingCause('cannot start', { kind: 'PodGroup', namespace, name, field }, cluster);
   if (fitsNowhere(pod)) return undefined;
-  const members = listOf<Pod>(cluster, 'pods', namespace).filter(
-    (each) => groupNameOf(each) === name && !isPodFinished(each),
-  );
+  const { count, blocker } = cluster.cached('pods', `group ${namespace}/${name}`, () => {
+    const members = listOf<Pod>(cluster, 'pods', namespace).filter(
+      (each) => groupNameOf(each) === name && !isPodFinished(each),
+    );
+    return { count: members.length, blocker: members.find(isGated) ?? members.find(fitsNowhere) };
+  });
   const minCount = group.spec.schedulingPolicy.gang?.minCount ?? 1;
-  if (members.length < minCount) {
+  if (count < minCount) {
     return warning(
       `waits for more pods of the PodGroup ${name}`,
-      `The group needs ${minCount} pods at once, and has ${members.length}.`,
+      `The group needs ${minCount} pods at once, and has ${count}.`,
       "Create the other pods, or lower the group's minCount.",
       { field },
     );
   }
-  const blocker = members.find(isGated) ?? members.find(fitsNowhere);
   if (blocker === undefined) return undefined;
   return warning(
     `waits for another pod of the PodGroup ${name}`,

@@ -38,9 +38,11 @@ function mayExist(
   if (ipBlock !== undefined || !cluster.knows('pods', '') || !cluster.knows('namespaces', '')) return true;
   const inNamespace = matcherOfSelector(namespaceSelector);
   const namespaces = namespaceSelector
-    ? listOf(cluster, 'namespaces')
-        .filter(({ metadata }) => inNamespace.matches(metadata?.labels))
-        .map(nameOf)
+    ? cluster.cached('namespaces', `matching ${JSON.stringify(namespaceSelector)}`, () =>
+        listOf(cluster, 'namespaces')
+          .filter(({ metadata }) => inNamespace.matches(metadata?.labels))
+          .map(nameOf),
+      )
     : [own];
   const selector = podSelector ? matcherOfSelector(podSelector) : everything;
   return namespaces.some((namespace) => selector.empty || cluster.pods(namespace, selector).length > 0);

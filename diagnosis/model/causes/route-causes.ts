@@ -32,23 +32,28 @@ const worstOf = (causes: readonly (Cause | undefined)[]): Cause | undefined =>
   causes.find((cause) => cause !== undefined && cause.level !== 'good') ??
   causes.find((cause) => cause !== undefined);
 
+const ingressKind = 'ingresses.networking.k8s.io';
+const isCanary = ({ metadata }: Ingress): boolean =>
+  Object.keys(metadata?.annotations ?? {}).some((key) => key.endsWith('/canary'));
+const orderOf = (ingress: Ingress): string => `${ingress.metadata?.creationTimestamp} ${nameOf(ingress)}`;
+
 function rivalCause(ingress: Ingress, cluster: ClusterView): Cause | undefined {
-  const isCanary = ({ metadata }: Ingress): boolean =>
-    Object.keys(metadata?.annotations ?? {}).some((key) => key.endsWith('/canary'));
-  const older = listOf<Ingress>(cluster, 'ingresses.networking.k8s.io', namespaceOf(ingress)).filter((other) => {
-    const order = (each: Ingress): string => `${each.metadata?.creationTimestamp} ${nameOf(each)}`;
-    return (
-      order(other) < order(ingress) &&
-      other.spec?.ingressClassName === ingress.spec?.ingressClassName &&
-      !isCanary(other) &&
-      !isCanary(ingress)
+  if (isCanary(ingress)) return undefined;
+  const namespace = namespaceOf(ingress);
+  const byAddress = cluster.cached(ingressKind, `by address in ${namespace}`, () => {
+    const routes = listOf<Ingress>(cluster, ingressKind, namespace).flatMap((other) =>
+      routesOf(other).map(({ address }) => ({ address, other })),
     );
+    return Map.groupBy(routes, ({ address }) => address);
   });
+  const isRival = (other: Ingress): boolean =>
+    orderOf(other) < orderOf(ingress) &&
+    other.spec?.ingressClassName === ingress.spec?.ingressClassName &&
+    !isCanary(other);
   return firstCause(routesOf(ingress), ({ address, field }) => {
     // ignore rules without a host, which are often meant as a fallback
-    const rival = older.find(
-      (other) => /^\w.*\//.test(address) && routesOf(other).some((route) => route.address === address),
-    );
+    if (!/^\w.*\//.test(address)) return undefined;
+    const rival = byAddress.get(address)?.find(({ other }) => isRival(other))?.other;
     return (
       rival &&
       suspicion(

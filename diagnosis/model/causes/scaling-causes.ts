@@ -117,6 +117,8 @@ export function autoscalerCause(autoscaler: HorizontalPodAutoscaler, cluster: Cl
   );
 }
 
+const budgetKind = 'poddisruptionbudgets.policy';
+
 export function budgetCause(budget: PodDisruptionBudget, cluster: ClusterView): Cause | undefined {
   const { spec, status } = budget;
   const namespace = namespaceOf(budget);
@@ -132,14 +134,18 @@ export function budgetCause(budget: PodDisruptionBudget, cluster: ClusterView): 
       { field: 'spec.selector' },
     );
   }
-  const rival = listOf<PodDisruptionBudget>(cluster, 'poddisruptionbudgets.policy', namespace).find(
-    (other) =>
-      nameOf(other) < nameOf(budget) &&
-      pods.some(({ metadata }) => matcherOfSelector(other.spec?.selector).matches(metadata?.labels)),
+  const budgets = cluster.cached(budgetKind, `matchers in ${namespace}`, () =>
+    listOf<PodDisruptionBudget>(cluster, budgetKind, namespace).map((each) => ({
+      name: nameOf(each),
+      matcher: matcherOfSelector(each.spec?.selector),
+    })),
+  );
+  const rival = budgets.find(
+    ({ name, matcher }) => name < nameOf(budget) && pods.some(({ metadata }) => matcher.matches(metadata?.labels)),
   );
   if (rival !== undefined)
     return suspicion(
-      `blocks node drains: the budget ${nameOf(rival)} selects the same pods`,
+      `blocks node drains: the budget ${rival.name} selects the same pods`,
       'A pod with two budgets cannot be evicted.',
       'Keep one budget for these pods.',
       { field: 'spec.selector' },

@@ -115,16 +115,23 @@ const amountText = (resource: string, amount: number): string => {
 const blockingTaint = (pod: Pod, { spec }: Node): ReturnType<typeof untoleratedTaint> =>
   untoleratedTaint(spec?.taints, pod.spec?.tolerations, ['NoSchedule', 'NoExecute']);
 
-function resourceCause(pod: Pod, resource: string, all: readonly Node[]): Cause {
-  const nodes = all.filter(nodeSelectionOf(pod)).filter((node) => blockingTaint(pod, node) === undefined);
-  const noun = nodes.length === all.length ? 'node' : 'suitable node';
+function resourceCause(pod: Pod, resource: string, cluster: ClusterView): Cause {
+  const { nodeSelector, affinity, tolerations } = pod.spec ?? {};
+  const inputs = JSON.stringify([resource, nodeSelector, affinity?.nodeAffinity, tolerations]);
+  const amounts = cluster.cached('nodes', `allocatable ${inputs}`, () =>
+    listOf<Node>(cluster, 'nodes')
+      .filter(nodeSelectionOf(pod))
+      .filter((node) => blockingTaint(pod, node) === undefined)
+      .map(({ status }) => amountOf(resource, status?.allocatable?.[resource] ?? '0')),
+  );
+  const noun = amounts.length === listOf(cluster, 'nodes').length ? 'node' : 'suitable node';
   const wanted = podRequests(pod)[resource] ?? 0;
-  const most = Math.max(0, ...nodes.map(({ status }) => amountOf(resource, status?.allocatable?.[resource] ?? '0')));
+  const most = Math.max(0, ...amounts);
   const why = `It requests ${amountText(resource, wanted)}.`;
   const requestOf = ({ resources }: Container): number => amountOf(resource, resources?.requests?.[resource] ?? '0');
   const [largest, path] = containersIn(pod.spec).sort(([a], [b]) => requestOf(b) - requestOf(a))[0] ?? [];
   const more = { field: largest && requestOf(largest) > 0 ? `${path}.resources` : 'spec' };
-  if (nodes.length === 0 || wanted <= most)
+  if (amounts.length === 0 || wanted <= most)
     return bad(
       `${effect}no ${noun} has enough free ${resource}`,
       why,
@@ -235,7 +242,7 @@ function refusalCause(pod: Pod, message: string, cluster: ClusterView): Cause {
     causeByRules(lacking === undefined ? [...lateRules, portRule] : lateRules, effect, message);
   if (ruled !== undefined) return { ...ruled, wantsNode: true };
   const cause =
-    (lacking === undefined ? undefined : resourceCause(pod, lacking, nodes)) ??
+    (lacking === undefined ? undefined : resourceCause(pod, lacking, cluster)) ??
     (nodes.length === 0 ? undefined : (selectionCause(pod, nodes) ?? taintCause(pod, nodes))) ??
     bad(`${effect}no node suits it`, '', "Change the pod or the nodes as the scheduler's message says.");
   return { ...cause, why: `${cause.why} ${message}`.trim(), wantsNode: true };
