@@ -31,7 +31,7 @@ const workloadKinds = ['deployments.apps', 'statefulsets.apps', 'daemonsets.apps
 export function nearMiss(selector: LabelMatcher, namespace: string, cluster: ClusterView): string {
   const start = `No pod in ${namespace} has ${selector.toString()}.`;
   const [elsewhere] = cluster.pods('', selector);
-  const pods = cluster.pods(namespace, everything);
+  const pods = cluster.cached('pods', `distinct in ${namespace}`, () => cluster.pods(namespace, everything));
   const pairsOf = (pod: Pod): string[] =>
     Object.entries(pod.metadata?.labels ?? {})
       .filter(([key]) => !/hash|pod-name|pod-index|uid/.test(key))
