@@ -11,7 +11,7 @@ import { basename, dirname, join } from 'node:path';
 import { socketPathBytesMax } from './socket-path.ts';
 
 /** Returns a path that the kernel accepts. It is valid until `done` is called. */
-function shortPath(path: string): { readonly path: string; done(): void } {
+export function shortPath(path: string): { readonly path: string; done(): void } {
   if (Buffer.byteLength(path) <= socketPathBytesMax) return { path, done: () => {} };
   if (!existsSync('/proc/self/fd')) {
     throw new Error(

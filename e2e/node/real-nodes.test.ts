@@ -6,6 +6,7 @@ import t from 'tap';
 import type { Test } from 'tap';
 import type { Pod } from '../../api/types/core-v1.ts';
 import type { ClusterStatus, ProcessStatus } from '../../cluster/cluster.ts';
+import { socketPathBytesMax } from '../../base/net/socket-path.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { pods } from '../../client/resources.ts';
@@ -82,7 +83,7 @@ async function lifeAndDeath(t: Test, user: User | undefined): Promise<void> {
   const busybox = await busyboxImage();
   await writeLayout(join(folder, 'layout'), [pointerTo(busybox, named(image))], [busybox]);
   if (user !== undefined) await chown(folder, user.uid, user.gid);
-  const dataDir = join(folder, 'data');
+  const dataDir = join(folder, 'd'.repeat(socketPathBytesMax)); // too long for the path of a socket
   const kuorum = async (...words: string[]): Promise<string> => {
     const { command, args, env } = kuorumProgram(words);
     const as = user && ['setpriv', `--reuid=${user.uid}`, `--regid=${user.gid}`, '--clear-groups'];

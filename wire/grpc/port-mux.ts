@@ -8,6 +8,7 @@ import { Http1 } from './http1.ts';
 import { grpcOnly } from './http-answer.ts';
 import { preface } from '../http2/frame.ts';
 import type { GrpcServerOptions, Traffic } from './server.ts';
+import { shortPath } from '../../base/net/unix-socket.ts';
 import { removeStaleSocket } from './stale-socket.ts';
 import { contextOf, pemNow, requiresClientCert } from './tls.ts';
 import { needsTls, unixPathOf } from './unix-path.ts';
@@ -88,12 +89,15 @@ export class PortMux {
     const server = secure && tls !== undefined ? this.#tlsServer(tls, onSocket) : createServer(onSocket);
     if (onOverload !== undefined) keepDescriptorReserve(server, 'store', onOverload);
     const path = unixPathOf(url);
-    if (path !== undefined) await removeStaleSocket(path);
+    const short = path === undefined ? undefined : shortPath(path);
+    // Node.js removes the socket by its short path when the server closes
+    server.once('close', () => short?.done());
+    if (short !== undefined) await removeStaleSocket(short.path);
     await new Promise<void>((resolve, reject) => {
       server.once('error', (error) => {
         reject(new Error(`cannot listen on ${url}: ${error.message}`, { cause: error }));
       });
-      server.listen(path === undefined ? addressOf(url) : { path }, resolve);
+      server.listen(short === undefined ? addressOf(url) : { path: short.path }, resolve);
     });
     this.#servers.push(server);
     const address = server.address();
