@@ -1,6 +1,7 @@
-import { readFileSync, readdirSync } from 'node:fs';
+import { createWriteStream, existsSync, readFileSync, readdirSync } from 'node:fs';
 import { appendFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
 import t from 'tap';
 import { writeByPart } from './part-file.ts';
 
@@ -31,4 +32,12 @@ void t.test('if writeByPart fails, the error names the target file, and no .part
     );
   }
   t.strictSame(readdirSync(dir), ['folder']);
+});
+
+void t.test('if the disk is full, the error names the target file', { skip: !existsSync('/dev/full') }, async (t) => {
+  const path = join(t.testdir(), 'a.db');
+  await t.rejects(
+    writeByPart(path, () => pipeline(['x'], createWriteStream('/dev/full'))),
+    { code: 'ENOSPC', path },
+  );
 });

@@ -40,7 +40,7 @@ export async function writeByPart(file: string, write: (part: string) => Promise
   } catch (error) {
     await rm(part, { force: true }).catch(() => {});
     const failure = error as NodeJS.ErrnoException;
-    if (failure.path === part) failure.path = file;
+    if (failure.path === part || (failure.code === 'ENOSPC' && failure.path === undefined)) failure.path = file;
     throw failure;
   }
 }

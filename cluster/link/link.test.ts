@@ -1,7 +1,6 @@
 import { fail, ifError } from 'node:assert';
-import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, readFileSync, rmSync, statfsSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { type AddressInfo, type Socket, connect, createServer } from 'node:net';
 import os from 'node:os';
@@ -12,6 +11,7 @@ import { silentLog } from '../../base/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { seededRandom } from '../../base/random.ts';
 import { eventually } from '../../testing/eventually.ts';
+import { mountMissing, smallDisk } from '../../testing/small-disk.ts';
 import { type Machines, haltOf, ownMachine, tableFileOf, withOnlyOwnReplicas } from '../state/config/machine-table.ts';
 import { writeAddressFile } from './addresses.ts';
 import { ensureIdentity, newSecret } from './identity.ts';
@@ -290,20 +290,12 @@ void t.test('the link saves the table and the addresses again after a failed wri
   t.match(readFileSync(files[1], 'utf8'), /"stamp": 100/);
 });
 
-const skip = spawnSync('unshare', ['--mount', 'true']).status !== 0 && 'needs the right to mount';
-
-void t.test('a machine halts even if its disk is full', { skip }, async (t) => {
-  const dataDir = t.testdir();
-  t.equal(spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=1m', 'tmpfs', dataDir]).status, 0);
-  try {
-    writeAddressFile(addressFileOf(dataDir), { port: 0, named: [], addresses: [] });
-    const { bavail, bsize } = statfsSync(dataDir);
-    writeFileSync(join(dataDir, 'filler'), Buffer.alloc(bavail * bsize));
-    t.equal(new Link({ dataDir, log: silentLog } as LinkOptions).halt('it is a copy'), 'it is a copy');
-    t.match(haltOf(dataDir), /`kuorum logs link`/);
-  } finally {
-    spawnSync('umount', ['-l', dataDir]);
-  }
+void t.test('a machine halts even if its disk is full', { skip: mountMissing() }, async (t) => {
+  const { folder: dataDir, fill } = smallDisk(t);
+  writeAddressFile(addressFileOf(dataDir), { port: 0, named: [], addresses: [] });
+  fill();
+  t.equal(new Link({ dataDir, log: silentLog } as LinkOptions).halt('it is a copy'), 'it is a copy');
+  t.match(haltOf(dataDir), /`kuorum logs link`/);
 });
 
 void t.test('a machine keeps its key while its certificate cannot be read', async (t) => {

@@ -31,3 +31,7 @@ export function asImageError(error: unknown, store: string): unknown {
   if (code !== 'ENOSPC' && code !== 'EDQUOT') return error;
   return new ImageError('no-space', `no space left for images in ${store}: ${message}`, { cause: error });
 }
+
+export function ignoreNoSpace(error: unknown): void {
+  if (!(error instanceof ImageError && error.code === 'no-space')) throw error;
+}

@@ -8,6 +8,7 @@ import { promisify } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import t from 'tap';
 import { skipUnlessInstalled } from '../../testing/peers.ts';
+import { mountMissing, smallDisk } from '../../testing/small-disk.ts';
 import { digestOf } from './digest.ts';
 import { ImageStore } from './image-store.ts';
 import { thisPlatform } from './manifest.ts';
@@ -364,3 +365,14 @@ void t.test('load refuses an archive with too many entries of any kind, and leav
   }
   t.strictSame(await readdir(join(root, 'incoming')), []);
 });
+
+void t.test(
+  'images are listed on a disk that has no room for the built-in one',
+  { skip: mountMissing() },
+  async (t) => {
+    const { folder, fill } = smallDisk(t);
+    const store = await ImageStore.open(join(folder, 'images'));
+    fill();
+    t.strictSame(await store.list(), []);
+  },
+);

@@ -9,7 +9,7 @@ import { eachAtMost } from './each-at-most.ts';
 import { builtInConfig, builtInRegistry, helloImage, isHello, helloName } from './hello/hello-image.ts';
 import type { ImageContent } from './image-content.ts';
 import { GroupedChanges } from './grouped-changes.ts';
-import { ImageError, asImageError } from './image-error.ts';
+import { ImageError, asImageError, ignoreNoSpace } from './image-error.ts';
 import {
   ImageRecords,
   idsIn,
@@ -152,7 +152,7 @@ export class ImageStore {
 
   async list(): Promise<StoredImage[]> {
     if (this.#holder !== undefined) await requireStoreFolders(this.folder);
-    await this.resolve(helloName);
+    await this.resolve(helloName).catch(ignoreNoSpace); // the list helps to free a full disk
     const records = await this.#names.list();
     const used = idsInUse(await this.#uses.list(), records);
     const images = await Promise.all([...idsIn(records)].map((id) => this.#image(id, records, used)));

@@ -1,9 +1,10 @@
-import { access, chmod, constants, mkdir, open, rm, writeFile } from 'node:fs/promises';
+import { access, chmod, constants, mkdir, open, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { allContainers } from '../../api/pods/containers.ts';
 import type { Container, Pod } from '../../api/types/core-v1.ts';
 import { systemClock } from '../../base/clock.ts';
 import { readNamesOrEmpty } from '../../base/system/read-or-empty.ts';
+import { undefinedIfMissing } from '../../base/files/is-missing.ts';
 import { isGeneratedName } from '../../base/files/generated-name.ts';
 import { removeFolder } from '../../base/files/remove-folder.ts';
 import type { ContainerStatus, Mount } from '../cri/types.ts';
@@ -93,7 +94,9 @@ export class PodFiles {
     const mountsHosts = container.volumeMounts?.some(({ mountPath }) => mountPath === '/etc/hosts');
     if (mountsHosts || podIps.length === 0) return mounts;
     const hosts = join(this.podDir(uid), 'etc-hosts');
-    await writeFile(hosts, await hostsFile(pod, podIps, this.#clusterDomain));
+    const text = await hostsFile(pod, podIps, this.#clusterDomain);
+    // running containers share this file, and would find it empty during a write, or after one on a full disk
+    if (text !== (await readFile(hosts, 'utf8').catch(undefinedIfMissing))) await writeFile(hosts, text);
     await chmod(hosts, 0o644); // every user of the container must read it, whatever our umask is
     return [...mounts, { containerPath: '/etc/hosts', hostPath: hosts }];
   }

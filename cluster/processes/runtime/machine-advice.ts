@@ -3,6 +3,7 @@
  * avoids removing software or weakening security wherever there is another way.
  */
 import { existsSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import type { Finding } from '../../../base/system/finding.ts';
 import { installCommand } from '../../../base/system/install-command.ts';
 import { checkProcessLimit } from '../../../base/system/limit-checks.ts';
@@ -99,8 +100,9 @@ export function processesLack(machine: MachineFacts): MissingFeature | undefined
 
 /** Returns the cause and the fix for a trial node that failed to start with this error. */
 export function nodeLack(error: string, machine: MachineFacts): MissingFeature {
-  const [, code, folder] = /^(E[A-Z]+): .*, mkdtemp '(.*)\/[^/]*'$/.exec(error) ?? [];
-  if (folder === undefined)
+  const [, code, folder = tmpdir()] =
+    /^(E[A-Z]+): .*, mkdtemp '(.*)\/[^/]*'$/.exec(error) ?? /^(ENOSPC|EDQUOT): /.exec(error) ?? [];
+  if (code === undefined)
     return processesLack(machine) ?? { what: `no node starts (${error})`, next: namespacesAdvice(error, machine) };
   return {
     what: `the temporary folder ${folder} cannot be written (${code})`,

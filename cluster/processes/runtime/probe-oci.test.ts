@@ -82,6 +82,7 @@ const cases: Readonly<Record<string, [Machine, RegExp]>> = {
     { trial: "ENOENT: no such file or directory, mkdtemp '/nope/kuorum-try-XXXXXX'", settings: appArmor },
     /^the temporary folder \/nope cannot be written \(ENOENT\)\. Set TMPDIR to a writable folder$/,
   ],
+  'a full TMPDIR': [{ trial: 'ENOSPC: no space left on device, write' }, /\(ENOSPC\)\. Set TMPDIR/],
   'root with a read-only /tmp': [
     { trial: "EROFS: read-only file system, mkdtemp '/tmp/kuorum-try-XXXXXX'", isRoot: true },
     /\(EROFS\)\. Set TMPDIR/,

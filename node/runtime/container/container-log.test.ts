@@ -1,6 +1,8 @@
 import { readFile, rename } from 'node:fs/promises';
 import t from 'tap';
 import { systemClock } from '../../../base/clock.ts';
+import { seededRandom } from '../../../base/random.ts';
+import { mountMissing, smallDisk } from '../../../testing/small-disk.ts';
 import { ContainerLog } from './container-log.ts';
 
 const clock = { ...systemClock, nowMs: () => 0 };
@@ -43,4 +45,29 @@ void t.test('reopening a renamed log starts a new file', async (t) => {
   await log.close();
   t.equal(await readFile(`${path}.1`, 'utf8'), `${at} stdout F old\n${at} stdout F still old\n`);
   t.equal(await readFile(path, 'utf8'), `${at} stdout F new\n`);
+});
+
+void t.test('a log has only whole entries, wherever the disk fills up', { skip: mountMissing() }, async (t) => {
+  const disk = smallDisk(t);
+  const random = seededRandom(1);
+  const log = new ContainerLog(`${disk.folder}/0.log`, clock);
+  const write = () =>
+    log.write('stdout', Buffer.from(`${'x'.repeat(random.below(3000))}.\n`.repeat(1 + random.below(4))));
+  for (let round = 0; round < 30; round++) {
+    disk.fill(random.below(3));
+    await t.rejects(
+      async () => {
+        for (;;) await write();
+      },
+      { code: 'ENOSPC' },
+    );
+    disk.free();
+    await write();
+  }
+  await log.close();
+  const lines = (await readFile(`${disk.folder}/0.log`, 'utf8')).trimEnd().split('\n');
+  t.strictSame(
+    lines.filter((line) => !/^\S+ stdout F x*\.$/.test(line)),
+    [],
+  );
 });

@@ -50,6 +50,18 @@ class LogEntries {
   }
 }
 
+/** If the disk fills up, this removes the incomplete last line, to which the next entry would be joined. */
+async function appendLines(file: FileHandle, lines: Buffer): Promise<void> {
+  let written = 0;
+  try {
+    while (written < lines.length) written += (await file.write(lines, written)).bytesWritten;
+  } catch (error) {
+    const incomplete = written - lines.subarray(0, written).lastIndexOf(newline) - 1;
+    if (incomplete > 0) await file.truncate((await file.stat()).size - incomplete);
+    throw error;
+  }
+}
+
 /** A container's log file. Writes are serialized. Awaiting them applies backpressure to the container. */
 export class ContainerLog {
   readonly #path: string;
@@ -98,9 +110,7 @@ export class ContainerLog {
 
   #append(entries: readonly Buffer[]): Promise<void> {
     if (this.#path === '' || entries.length === 0) return this.#last.catch(() => {});
-    return this.#next(async () => {
-      await (await this.#opened()).appendFile(Buffer.concat(entries));
-    });
+    return this.#next(async () => appendLines(await this.#opened(), Buffer.concat(entries)));
   }
 
   async #opened(): Promise<FileHandle> {

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { sleep, type Clock } from '../../../base/clock.ts';
+import { isWarningDue } from '../../../base/is-warning-due.ts';
 import { removeFolder } from '../../../base/files/remove-folder.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
@@ -274,10 +275,13 @@ export class Containers {
     const { logDirectory = '' } = sandboxes.records.get(record.sandboxId)?.config ?? {};
     const { logPath } = record.config;
     const path = logDirectory === '' || logPath === '' ? '' : join(logDirectory, logPath);
+    let losses = 0;
     return {
       folder: this.folderOf(record.id),
       log: new ContainerLog(path, clock),
-      onLogError: (error) => log.warn({ err: error, path }, 'lost part of a container log'),
+      onLogError(error) {
+        if (isWarningDue(++losses)) log.warn({ err: error, path, losses }, 'lost part of a container log');
+      },
       ...(!ownsProcesses(record.config) && { onExit: () => killRemainingProcesses(record.id) }),
     };
   }

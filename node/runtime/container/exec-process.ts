@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
 import { sleep } from '../../../base/clock.ts';
 import { readTextOrEmpty } from '../../../base/system/read-or-empty.ts';
+import { messageOf } from '../../../base/message-of.ts';
 import { spawn } from '../../../base/system/spawn.ts';
 import type { OciProcess } from '../bundle/spec.ts';
 import { newId } from '../../cri/record-ids.ts';
@@ -72,8 +73,12 @@ export class ExecProcess {
     const { env } = request.process;
     const term = hasTerminal && !env.some((entry) => entry.startsWith('TERM=')) ? ['TERM=xterm'] : [];
     const config: OciProcess = { ...request.process, args, env: [...env, ...term], terminal: hasTerminal };
-    await writeFile(join(folder, `${name}.json`), JSON.stringify(config), { mode: 0o600 });
-    const options = ['--process', join(folder, `${name}.json`), '--pid-file', join(folder, `${name}.pid`)];
+    const configFile = join(folder, `${name}.json`);
+    await writeFile(configFile, JSON.stringify(config), { mode: 0o600 }).catch(async (error: unknown) => {
+      await rm(configFile, { force: true });
+      throw new Error(`cannot write to the node's disk: ${messageOf(error)}`, { cause: error });
+    });
+    const options = ['--process', configFile, '--pid-file', join(folder, `${name}.pid`)];
     const log = ['--log', join(folder, `${name}.log`), '--log-format', 'json'];
     const plain = commands.line(log, 'exec', ...options, containerId);
     const [program = '', ...rest] = hasTerminal ? withTerminal(plain, `${name}.tty`) : plain;

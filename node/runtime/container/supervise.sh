@@ -1,9 +1,10 @@
 #!/bin/sh
 exec 3<>stdout 4<>stderr 5<>seen
 if [ -p in ]; then sleep 2147483647 3>&- 4>&- 5<>in & echo $! >holder; exec <in; fi
+printf ' ' >exit.new # reserves disk space for the exit code
 "$@" >&3 2>&4 3>&- 4>&- 5>&-
 code=$?
 if [ -s holder ]; then kill "$(cat holder)"; fi
-# if the disk is full, give up on saving the exit code. The runtime then reports the container as lost
-{ echo $code >exit.new && mv exit.new exit; } || exit
+# if the exit code cannot be saved, the runtime reports the container as lost
+{ echo $code 1<>exit.new && mv exit.new exit; } || exit
 read -r _ <&5

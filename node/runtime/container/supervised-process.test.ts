@@ -6,6 +6,7 @@ import t from 'tap';
 import type { Test } from 'tap';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { eventually } from '../../../testing/eventually.ts';
+import { mountMissing, smallDisk } from '../../../testing/small-disk.ts';
 import { containerSpec } from '../bundle/container-spec.ts';
 import { capabilitiesIn } from '../bundle/capabilities.ts';
 import { ownIds } from '../../../base/system/id-ranges.ts';
@@ -193,7 +194,7 @@ void t.test('a container ends even if the disk has no room for its exit code', {
 });
 
 for (const [when, script] of Object.entries({
-  'the disk has no room for the exit code': 'ln -s /dev/full exit.new; exit 1',
+  'the disk has no room for the exit code': 'ln -sf /dev/full exit.new; exit 1',
   'the supervisor is killed': 'kill -KILL $PPID',
 })) {
   void t.test(`a start fails instead of hanging if ${when}`, { skip: process.platform !== 'linux' }, async (t) => {
@@ -236,4 +237,13 @@ void t.test('output is neither lost nor repeated if the runtime restarts while t
     idleRounds = isWritten && logged.length === before ? idleRounds + 1 : 0;
   }
   t.ok(logged === sent, `${logged.length} of ${sent.length} bytes`);
+});
+
+void t.test('an exit code is saved even if the disk fills up after the start', { skip: mountMissing() }, async (t) => {
+  const { folder, fill } = smallDisk(t);
+  const command = ['sh', '-c', 'echo $$ >pid; until [ -e filler ]; do sleep 0.05; done; sleep 0.2; exit 7'];
+  const log = new ContainerLog('', systemClock);
+  const started = await SupervisedProcess.start({ folder, command, log, onLogError: () => {} } as never);
+  fill();
+  t.hasStrict(await started.ended, { code: 7, isLost: false });
 });
