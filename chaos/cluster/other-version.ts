@@ -20,7 +20,7 @@ async function unpackCommit(commit: string, folder: string): Promise<void> {
   mkdirSync(folder, { recursive: true });
   try {
     await run('git', ['-C', checkout, 'archive', '--output', archive, '--end-of-options', commit]);
-    await run('tar', ['-xf', archive, '-C', folder], { env: tarEnvironment() });
+    await run('tar', ['-xf', resolve(archive)], { cwd: folder, env: tarEnvironment() });
   } finally {
     rmSync(archive, { force: true });
   }

@@ -16,7 +16,7 @@ import {
 } from '../../cluster/cluster.ts';
 import { type ClusterConfig, type Layout, hasOwnStore, parseClusterConfig } from '../../cluster/files.ts';
 import { colors as pc } from '../colors.ts';
-import { shellQuote } from '../../base/text/shell-quote.ts';
+import { kubeconfigLine } from './kubeconfig-line.ts';
 
 /** Returns `npx kuorum` if we run from a checkout or through npx, where `kuorum` is not in PATH; else `kuorum`. */
 export function commandName(program = process.argv[1] ?? ''): string {
@@ -71,7 +71,7 @@ export function greeting(layout: Layout, ms: number, isBalancerNew: boolean): st
     ...(services === undefined ? [] : [`Services open at ${services}`]),
     ...logsLines(layout.config.otlp, process.env, isBalancerNew, keptExportVariables(layout)),
     '',
-    command(`export KUBECONFIG=${shellQuote(layout.kubeconfig)}`, ''),
+    command(kubeconfigLine(layout.kubeconfig), ''),
     command('kubectl get nodes', 'the nodes'),
     command('kubectl create deployment web --image=nginx --replicas=3', 'some pods'),
     layout.replicas.length > 1 && votersOf(layout).length > 2 && hasOwnStore(layout.config)

@@ -5,7 +5,7 @@ import { ownDurationMs } from '../../base/time/go-duration.ts';
 import { longWaits } from '../../base/time/long-wait.ts';
 import { print, notice } from '../../base/print.ts';
 import { abortOnEndSignals } from '../../base/system/end-signals.ts';
-import { shellQuote } from '../../base/text/shell-quote.ts';
+import { kubeconfigLine } from './kubeconfig-line.ts';
 import { UserError } from '../../base/user-error.ts';
 import {
   Cluster,
@@ -135,7 +135,7 @@ export async function join(text: string, flags: JoinFlags): Promise<void> {
   }
   const losses = await lossesOnceSettled(layout.dataDir);
   print(`${pc.green('Joined')} in ${((systemClock.monotonicMs() - began) / 1000).toFixed(1)} s. ${losses}`);
-  print(`  ${pc.cyan(`export KUBECONFIG=${shellQuote(layout.kubeconfig)}`)}`);
+  print(`  ${pc.cyan(kubeconfigLine(layout.kubeconfig))}`);
 }
 
 const interruptedText =

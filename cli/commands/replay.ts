@@ -5,7 +5,7 @@ import { untilAborted } from '../../base/abort.ts';
 import { abortOnEndSignals } from '../../base/system/end-signals.ts';
 import { rfc3339 } from '../../base/clock.ts';
 import { print, notice } from '../../base/print.ts';
-import { shellQuote } from '../../base/text/shell-quote.ts';
+import { kubeconfigLine } from './kubeconfig-line.ts';
 import { UserError } from '../../base/user-error.ts';
 import { withTemporaryFolder } from '../../base/files/with-temporary-folder.ts';
 import type { BackupFile } from '../../store/etcd/backup/backup-file.ts';
@@ -53,7 +53,7 @@ function introduce(about: RecordingMetadata, revision: number | undefined, kubec
   const why = command === undefined ? '' : `, after \`${command}\` ended with exit code ${exitCode}`;
   const moment = revision === undefined ? recordedAt : `revision ${revision}, from a recording of ${recordedAt}`;
   print(`${cluster} as it was at ${moment}${why}. Nothing runs in this copy, and you can change its objects.\n`);
-  print(`  export KUBECONFIG=${shellQuote(kubeconfig)}`);
+  print(`  ${kubeconfigLine(kubeconfig)}`);
   print('  kubectl get pods,events -A\n');
   print('Ctrl-C ends the replay.');
 }

@@ -1,10 +1,11 @@
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
-import { dirname, join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import { startError } from '../../base/system/check-command.ts';
 import { endSignals } from '../../base/system/end-signals.ts';
 import { GroupSignals } from '../../base/system/group-signals.ts';
 import { processGroupOf } from '../../base/system/process-table.ts';
+import { UserError } from '../../base/user-error.ts';
 import { environmentFor } from '../../cluster/files.ts';
 
 /** A shell adds this to the number of the signal that ended a command. */
@@ -21,7 +22,11 @@ export interface Ending {
  * Runs the command with `KUBECONFIG` set, and passes on the signals that it does not get itself.
  * The command stays in this process group, so that it keeps the terminal and dies if the group is killed.
  */
-export function runCommand(name: string, args: readonly string[], kubeconfig: string): Promise<Ending> {
+export async function runCommand(name: string, args: readonly string[], kubeconfig: string): Promise<Ending> {
+  if (kubeconfig.includes(delimiter))
+    throw new UserError(
+      `KUBECONFIG cannot name ${kubeconfig}. Set TMPDIR to a folder without "${delimiter}" in its path`,
+    );
   const groupSignals = new GroupSignals();
   return new Promise<Ending>((resolve, reject) => {
     const maybeForward = async (signal: NodeJS.Signals): Promise<void> => {

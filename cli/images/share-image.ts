@@ -1,7 +1,7 @@
 /** Copies images to the other machines of a cluster. Only multi-machine clusters load this module. */
 import { execFile } from 'node:child_process';
 import { createWriteStream, statSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
 import { withTemporaryFolder } from '../../base/files/with-temporary-folder.ts';
@@ -18,7 +18,7 @@ const namesOf = (images: readonly NamedImage[]): string[] =>
 async function asFile({ content, done }: ImageSource, file: string): Promise<string> {
   if (typeof content !== 'string') await Promise.all([done, pipeline(content, createWriteStream(file))]);
   else if (statSync(content, { throwIfNoEntry: false })?.isDirectory() !== true) return content;
-  else await promisify(execFile)('tar', ['-C', content, '-chf', file, '.'], { env: tarEnvironment() });
+  else await promisify(execFile)('tar', ['-chf', resolve(file), '.'], { cwd: content, env: tarEnvironment() });
   return file;
 }
 

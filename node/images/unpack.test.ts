@@ -279,3 +279,9 @@ void t.test("the user's environment does not change how a layer is unpacked", as
     t.strictSame(await readdir(folder), ['tool'], name);
   }
 });
+
+void t.test('a backslash in the name of the folder is no escape', async (t) => {
+  const folder = await folderIn(t.testdir(), String.raw`CORP\tom`);
+  await unpack(tarOf({ path: 'a', content: 'x' }), folder);
+  t.strictSame(await readdir(folder), ['a']);
+});

@@ -42,7 +42,8 @@ function startTar(
   const owner = keepsOwnership ? '--same-owner' : '--no-same-owner';
   const attributes = ['--xattrs', '--xattrs-include=*'];
   const order = ['--delay-directory-restore', '--warning=no-timestamp'];
-  const tarArgs = ['-x', '-p', '--numeric-owner', owner, ...attributes, ...order, '-C', folder, '-f', '-'];
+  const place = ['--no-unquote', '-C', folder, '-f', '-'];
+  const tarArgs = ['-x', '-p', '--numeric-owner', owner, ...attributes, ...order, ...place];
   const [program = 'tar', ...args] = asRoot(['tar', ...tarArgs]);
   const tar = spawn(program, args, { stdio: ['pipe', 'ignore', 'pipe'], env: tarEnvironment() });
   let complaint = '';
