@@ -77,6 +77,13 @@ const unmountMsMax = 6 * 60_000;
 const isManaged = (node: Node | undefined): boolean =>
   node?.metadata?.annotations?.['volumes.kubernetes.io/controller-managed-attach-detach'] !== undefined;
 
+/** Returns the unique name of the attached disk, or ''. A user may have removed or replaced its volume. */
+function diskOf(attachment: VolumeAttachment, volume: PersistentVolume | undefined, node: Node | undefined): string {
+  const csi = volume?.spec?.csi;
+  const isSame = csi && attachmentName(csi, attachment.spec.nodeName) === keyOf(attachment);
+  return isSame ? uniqueVolumeName(csi.driver, csi.volumeHandle) : (mountedNameOf(attachment, node) ?? '');
+}
+
 /** False while we wait for the unmount. A force-deleted pod's volume stays mounted, and detaching can lose writes. */
 function mayDetach(attachment: VolumeAttachment, node: Node | undefined, leftMs: number): boolean {
   if (!node || mountedNameOf(attachment, node) === undefined) return true;
@@ -195,14 +202,8 @@ export function attachDetachController(context: ControllerContext): Controller {
   const hosts = informers.informer(nodes).lister;
   const attachments = informers.informer(volumeAttachments).lister;
   const volumeNamed = (name: string): PersistentVolume | undefined => volumes.get(name);
-  const uniqueNameOf = (attachment: VolumeAttachment): string => {
-    const csi = volumeNamed(volumeOf(attachment))?.spec?.csi;
-    const { nodeName } = attachment.spec;
-    if (csi && attachmentName(csi, nodeName) === keyOf(attachment))
-      return uniqueVolumeName(csi.driver, csi.volumeHandle);
-    // a user has removed the PersistentVolume, or replaced it with one for another disk
-    return mountedNameOf(attachment, knownNodes.get(nodeName)) ?? '';
-  };
+  const uniqueNameOf = (each: VolumeAttachment): string =>
+    diskOf(each, volumeNamed(volumeOf(each)), knownNodes.get(each.spec.nodeName));
   const recordEvents = attachEvents(context.recorder('attachdetach-controller'));
   let knownNodes = new Map<string, Node>();
   let deadlinesMs = new Map<string, number>();
