@@ -116,3 +116,42 @@ void t.test('an object is refused if its definition is deleted during admission'
     403,
   );
 });
+
+for (const step of ['listNow', 'remove'] as const) {
+  void t.test(`a clean-up that stalls in ${step} spares the objects of the next definition`, async (t) => {
+    const { admin, path } = await withDefinition(t);
+    const objects = '/apis/stable.example.com/v1/namespaces/default/crontabs';
+    const body = {
+      apiVersion: 'stable.example.com/v1',
+      kind: 'CronTab',
+      metadata: { name: 'a' },
+      spec: { image: 'x' },
+    };
+    await admin.request('POST', objects, { body });
+    const original = Reflect.get(InternalObjectStore.prototype, step) as (...args: unknown[]) => unknown;
+    const resumed = Promise.withResolvers<void>();
+    let isStalled = false;
+    t.capture(InternalObjectStore.prototype, step, async function (this: unknown, ...args: unknown[]) {
+      if (args[1] === 'crontabs' && !isStalled) {
+        isStalled = true;
+        await resumed.promise;
+      }
+      return original.apply(this, args);
+    });
+    try {
+      await admin.request('DELETE', path);
+      await eventually('the clean-up stalls', () => isStalled);
+      // finish it as another server would
+      await admin.request('DELETE', `${objects}/a`);
+      const headers = { 'content-type': 'application/merge-patch+json' };
+      await admin.request('PATCH', path, { headers, body: { metadata: { finalizers: null } } });
+      t.equal((await admin.request('POST', definitionsPath, { body: cronTabs() })).status, 201);
+      await waitServed(admin, 'crontabs.stable.example.com');
+      await eventually('a new object', async () => (await admin.request('POST', objects, { body })).status === 201);
+    } finally {
+      resumed.resolve();
+    }
+    await sleep(300);
+    t.equal((await admin.request('GET', `${objects}/a`)).status, 200);
+  });
+}

@@ -251,6 +251,10 @@ export class DefinitionController {
     // Skip a definition with the group and plural of a built-in resource, or we would delete the built-in objects.
     if (entryOfGroup(spec.group, plural) !== undefined) return 0;
     const left = [...(await objects.listNow(spec.group, plural))];
+    // If another server has finished first, these objects may belong to a new definition with the same name.
+    const { name = '', uid } = definition.metadata ?? {};
+    if ((await objects.getNow(group, resource, '', name))?.metadata?.uid !== uid)
+      throw new StatusError(409, 'Conflict', 'the definition is already finalized');
     const worker = async (): Promise<void> => {
       for (let object = left.shift(); object !== undefined; object = left.shift()) {
         const { metadata } = object;

@@ -151,9 +151,9 @@ export class InternalObjectStore implements ObjectStore {
     return (await changeObject(write, make, { isComplete: isStatus })).object;
   }
 
-  /** Deletes an object. Finalizers may keep it for a while. */
+  /** Deletes an object, but not a new one with its name. Finalizers may keep it for a while. */
   async remove(group: string, resource: string, object: WithMetadata): Promise<void> {
-    await deleteObject(this.#write(group, resource, object));
+    await deleteObject(this.#write(group, resource, object), { preconditions: { uid: object.metadata?.uid } });
   }
 
   /** Changes the status of an object. Does nothing if the object is gone. */
