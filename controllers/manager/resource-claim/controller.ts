@@ -23,7 +23,6 @@ import { claimFromTemplate, entryAnnotation, isLeftOver, isPod, isPodOver, planC
 
 const claimIndex = 'resourceClaim';
 const templateIndex = 'resourceClaimTemplate';
-const goneMax = 500;
 
 /**
  * Creates the claims of pods from templates, reserves claims for pods that were bound without our scheduler, and frees
@@ -72,8 +71,6 @@ class PodClaims {
   readonly #recorder: EventRecorder;
   /** the names of claims that we created, which the cache may not show yet, by `podUid/entryName` */
   readonly #created = new Map<string, string>();
-  /** the uids of pods whose deletion we have seen, so that we need not look them up on the server */
-  readonly #gone = new Set<string>();
 
   constructor({ client, informers, recorder }: ControllerContext) {
     this.pods = informers.informer(pods);
@@ -94,9 +91,6 @@ class PodClaims {
   podDeleted(pod: Pod): string[] {
     const uid = pod.metadata?.uid ?? '';
     for (const { name } of pod.spec?.resourceClaims ?? []) this.#created.delete(`${uid}/${name}`);
-    if (claimsOfPod(pod).length === 0) return [];
-    if (this.#gone.size >= goneMax) this.#gone.clear();
-    this.#gone.add(uid);
     return claimKeysOf(pod);
   }
 
@@ -194,7 +188,6 @@ class PodClaims {
 
   /** Asks the server about unknown pods, because the scheduler may reserve a claim before our cache shows the pod. */
   async #isRunning({ name, uid }: ResourceClaimConsumerReference, namespace: string): Promise<boolean> {
-    if (this.#gone.has(uid)) return false;
     const cached = this.pods.lister.get(name, namespace);
     const pod = cached?.metadata?.uid === uid ? cached : await ifFound(this.#podClient.get(name, namespace));
     return pod !== undefined && pod.metadata?.uid === uid && !isPodOver(pod);
