@@ -130,6 +130,7 @@ void t.test('a new pod answers at once, even if it reuses the address of an earl
   for (let i = 0; i < 12; i++) {
     for (const gone of pods.length < 3 ? [] : pods.splice(random.below(pods.length), 1)) {
       await network.disconnect(gone.name, gone.addresses);
+      network.release(gone.addresses);
       await removeNamespaces(join(folder, gone.name));
     }
     const name = `pod${i}`;

@@ -200,6 +200,7 @@ export class PodNetwork {
       );
     } catch (error) {
       await this.disconnect(id, addresses);
+      this.release(addresses);
       throw error;
     }
     return addresses;
@@ -212,12 +213,16 @@ export class PodNetwork {
     return trafficIn(stdout);
   }
 
-  /** Removes the pod's interfaces, if they are there, and releases its addresses. */
+  /** Removes the pod's interfaces, if they are there. */
   async disconnect(id: string, addresses: readonly string[]): Promise<void> {
     const routes = addresses.flatMap((address) => withoutRoute(`${single(address)} dev ${bridge}`));
     await links(this.namespace, ...routes, `link delete ${interfaceOf(id)}`).catch((error: unknown) => {
       if (!/Cannot find device/.test(String(error))) throw error;
     });
+  }
+
+  /** Lets other pods have these addresses. Call it last, because a retry of `disconnect` would remove their routes. */
+  release(addresses: readonly string[]): void {
     this.#addresses?.release(addresses);
   }
 

@@ -6,6 +6,7 @@ import { namespaceMode, sandboxState } from '../../cri/types.ts';
 import { unmount } from '../oci/root-file-system.ts';
 import { ociMissing } from '../testing/busybox.ts';
 import { containerOf, podNamed, startContainer, testRuntime } from '../testing/runtime.ts';
+import { PodNetwork } from './pod-network.ts';
 
 const skip = ociMissing() ?? false;
 
@@ -66,4 +67,24 @@ void t.test('a restart removes the containers of a sandbox whose record is empty
   await node.client.call('StopPodSandbox', { podSandboxId });
   await node.restart(() => writeFile(join(node.folder, 'root', 'sandboxes', podSandboxId, 'record.json'), ''));
   t.strictSame(await readdir(join(node.folder, 'root', 'containers')), []);
+});
+
+void t.test('a pod keeps its IP address until its stop has succeeded', { skip }, async (t) => {
+  const { client } = await testRuntime(t, 'own', 30);
+  const run = (name: string) => client.call('RunPodSandbox', { config: podNamed(name, '') });
+  const { podSandboxId } = await run('first');
+  const disconnect = Reflect.get(PodNetwork.prototype, 'disconnect');
+  const failing = t.capture(
+    PodNetwork.prototype,
+    'disconnect',
+    async function (this: PodNetwork, id: string, ips: string[]) {
+      await disconnect.call(this, id, ips);
+      throw new Error('a later step fails');
+    },
+  );
+  await t.rejects(client.call('StopPodSandbox', { podSandboxId }));
+  failing.restore();
+  await t.rejects(run('second'), /no free address/);
+  await client.call('StopPodSandbox', { podSandboxId });
+  await t.resolves(run('third'));
 });

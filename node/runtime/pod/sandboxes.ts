@@ -229,6 +229,7 @@ export class Sandboxes {
     await this.#options.network.disconnect(id, ips);
     await removeNamespaces(this.#namespaces(id));
     await removeSharedMemory(join(this.#options.folder, id));
+    this.#options.network.release(ips);
   }
 
   async #clear(id: string, ips: readonly string[]): Promise<void> {
