@@ -60,6 +60,7 @@ export {
   ownMachine,
   refuseOnMachines,
   refuseRemoved,
+  type Machine,
 } from './state/config/machine-table.ts';
 export { linkedClusters } from './state/project/state-home.ts';
 export { clusterUidIn, firstKey } from './state/layout/cluster-uid.ts';

@@ -67,7 +67,7 @@ void t.test('backUp saves and verifies a backup, deletes old backups, and leaves
   t.strictSame(found, [...files.slice(2), `${files[0]}.${process.pid}-abcd.part`, 'mine.db'].sort());
 });
 
-void t.test('the last backup of each of three earlier clusters stays', async (t) => {
+void t.test('the last backup of each of three earlier clusters stays, also if they are encrypted', async (t) => {
   const url = (await oneMember(t)).clientUrl(0);
   const client = new TestClient(url);
   t.teardown(() => client.close());
@@ -75,7 +75,8 @@ void t.test('the last backup of each of three earlier clusters stays', async (t)
   const lasts: string[] = [];
   const files: string[] = [];
   for (const backups of [2, 3, 1, 1, 4]) {
-    await client.call('KV/Put', { key: firstKey, value: bytes(`{"metadata":{"uid":"${crypto.randomUUID()}"}}`) });
+    const value = backups === 1 ? `k8s:enc:${files.length}` : `{"metadata":{"uid":"${crypto.randomUUID()}"}}`;
+    await client.call('KV/Put', { key: firstKey, value: bytes(value) });
     const { header } = await client.call<{ header: { revision: number } }>('KV/Range', { key: firstKey });
     await client.call('KV/Compact', { revision: header.revision, physical: true });
     for (let i = 0; i < backups; i++) files.push((await backUp(options)).file);

@@ -2,6 +2,7 @@ import { counted } from '../../base/text/counted.ts';
 import { isMissing } from '../../base/files/is-missing.ts';
 import { makeFolderSync } from '../../base/files/make-folder.ts';
 import { finalNameOf, newPartOf, removeDeadParts } from '../../base/files/part-file.ts';
+import { hash } from 'node:crypto';
 import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { rfc3339, sleepOrAdvance, systemClock } from '../../base/clock.ts';
@@ -67,9 +68,10 @@ function claimName(directory: string): { name: string; part: string } {
   }
 }
 
-/** Undefined if the backup has no data of a Kubernetes cluster. */
+/** Undefined if the backup has no data of a Kubernetes cluster. If the UID is encrypted, a hash stands for it. */
 function clusterUidOf(backup: BackupFile): string | undefined {
-  return clusterUidIn(backup.records().find(({ kv }) => firstKey.equals(kv.key))?.kv.value);
+  const value = backup.records().find(({ kv }) => firstKey.equals(kv.key))?.kv.value;
+  return value && (clusterUidIn(value) ?? hash('sha256', value));
 }
 
 /**

@@ -22,7 +22,7 @@ import {
   withRun,
 } from '../../cluster/cluster.ts';
 import { resolveDataDir, findFolder, findState, loadState, otherMachines, ownMachine } from '../../cluster/files.ts';
-import type { ClusterPlace, Layout } from '../../cluster/files.ts';
+import type { ClusterPlace, Layout, Machine } from '../../cluster/files.ts';
 import * as machines from '../../cluster/machines/machines.ts';
 import { checkFlags } from '../components/check-flags.ts';
 import { canAsk, confirm } from '../ask.ts';
@@ -143,6 +143,13 @@ const interruptedText =
 
 const lossStep = (claim: string): string => `lose the volume of ${claim}`;
 
+async function claimsAtRisk(layout: Layout, machine: Machine): Promise<string[]> {
+  const claims = await machines.claimsOn(layout, machine);
+  if (claims === undefined)
+    print(pc.yellow(`Cannot list the volumes on ${machine.name} now. They go with the machine`));
+  return claims ?? [];
+}
+
 function printLostClaims(claims: readonly string[]): void {
   if (claims.length === 0) return;
   print(pc.yellow(`The volumes of ${claims.join(', ')} are gone. For an empty volume, delete its claim and pods`));
@@ -152,7 +159,7 @@ export async function remove(dataDir: string, name: string, { dryRun }: RemovalF
   const layout = loadState(dataDir);
   reportLongWaits();
   const { gone, steps } = await machines.planRemoval(layout, name);
-  const claims = await machines.claimsOn(layout, gone);
+  const claims = await claimsAtRisk(layout, gone);
   if (dryRun === true) return printDryRun([...steps.map(stepText), ...claims.map(lossStep)]);
   await withRun(layout, { say: print }, (run) => performSteps(steps, run));
   const parts = [...gone.replicas.map((n) => `replica-${n}`), ...gone.nodes.map((n) => `node-${n}`)];
@@ -188,7 +195,7 @@ export async function leave(flags: RemovalFlags): Promise<void> {
   const own = layout.config.machines && ownMachine(layout.config.machines);
   reportLongWaits();
   const steps = await machines.planLeave(layout);
-  const claims = own ? await machines.claimsOn(layout, own) : [];
+  const claims = own ? await claimsAtRisk(layout, own) : [];
   const loss = claims.length > 0 ? `the volumes of ${claims.join(', ')}` : "this machine's data";
   if (flags.dryRun === true)
     return printDryRun([...steps.map(stepText), 'stop this machine, and delete its data', ...claims.map(lossStep)]);

@@ -17,9 +17,10 @@ export function isTiedTo(machine: Machine, { spec }: PersistentVolume): boolean 
   return operator === 'In' && values.every((value) => own.includes(value));
 }
 
-/** Returns the PVCs whose volumes are on `machine`, as `namespace/name`. Returns [] if the API does not answer. */
-export async function claimsOn(layout: Layout, machine: Machine): Promise<string[]> {
-  if (layout.config.machines === undefined || awaitedMachines(layout).length > 0) return [];
+/** Returns the PVCs whose volumes are on `machine`, as `namespace/name`. Undefined if the API does not answer. */
+export async function claimsOn(layout: Layout, machine: Machine): Promise<string[] | undefined> {
+  if (layout.config.machines === undefined) return [];
+  if (awaitedMachines(layout).length > 0) return undefined;
   const isThisMachine = ownMachine(layout.config.machines)?.key === machine.key;
   // a volume that a user has written may lack the affinity
   const isHere = ({ metadata }: PersistentVolume): boolean =>
@@ -35,7 +36,7 @@ export async function claimsOn(layout: Layout, machine: Machine): Promise<string
           : [],
       );
   } catch {
-    return []; // the next step, removing the machine, will report why the API does not respond
+    return undefined; // the next step, removing the machine, will report why the API does not respond
   } finally {
     await client.close();
   }
