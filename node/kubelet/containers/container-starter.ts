@@ -19,6 +19,7 @@ import type { PodFiles } from '../pod-files.ts';
 import { MissingSourceError } from '../sources/missing-source.ts';
 import type { PodSources } from '../sources/pod-sources.ts';
 import { handlerFeatures, type RuntimeFeatures } from '../runtime/runtime-features.ts';
+import { SubPathPins } from '../volumes/sub-path-pins.ts';
 import { placeSubPath, subPathOf } from '../volumes/sub-path.ts';
 
 export type EventSink = (type: 'Normal' | 'Warning', reason: string, message: string) => void;
@@ -110,13 +111,13 @@ const devicePathsOf = ({ volumeDevices = [] }: Container, volumes: ReadonlyMap<s
 
 /** Returns the host path of each volume that a container mounts; '' for image volumes, which the runtime mounts. */
 async function hostPathsOf(
-  { volumeMounts = [] }: Container,
-  volumes: ReadonlyMap<string, string>,
+  { pod, container, volumes }: StartInput,
   images: ReadonlyMap<string, string>,
   environment: ReadonlyMap<string, string>,
+  pins: SubPathPins | undefined,
 ): Promise<string[]> {
   const paths: string[] = [];
-  for (const mount of volumeMounts) {
+  for (const mount of container.volumeMounts ?? []) {
     if (images.has(mount.name)) {
       paths.push('');
       continue;
@@ -124,7 +125,9 @@ async function hostPathsOf(
     const volume = volumes.get(mount.name);
     if (volume === undefined) throw new MissingSourceError(`cannot find volume "${mount.name}" to mount`);
     const subPath = subPathOf(mount, environment);
-    paths.push(subPath === '' ? volume : await placeSubPath(volume, subPath));
+    const isFixed = pod.spec?.volumes?.some((each) => each.name === mount.name && isMadeOfObjects(each));
+    const pin = !isFixed && pins?.canPin(volume) ? pins.pin : undefined;
+    paths.push(subPath === '' ? volume : await placeSubPath(volume, subPath, pin));
   }
   return paths;
 }
@@ -161,6 +164,7 @@ export async function startContainer(options: StarterOptions, input: StartInput)
   const pull = { cri, pod, container, sandboxConfig, sources, nowMs, event, isOffline };
   const image = await unlessAborted(isOffline ? ensureImage(pull).catch(adviseToLoad) : ensureImage(pull), signal);
   const imageVolumes = await unlessAborted(imageVolumesOf(pull), signal);
+  await using pins = isSimulated(sandboxId) ? undefined : new SubPathPins(files.podDir(pod.metadata?.uid ?? ''));
   const config = await step('CreateContainerConfigError', async () => {
     refuseRoot(pod, container, isSimulated(sandboxId) ? undefined : image.user);
     const environment = await environmentOf({
@@ -174,7 +178,7 @@ export async function startContainer(options: StarterOptions, input: StartInput)
     });
     const extraMounts = await files.containerMounts(pod, container, attempt, podIps);
     if (!isSimulated(sandboxId)) refuseLostVolumes(input, files);
-    const hostPaths = await hostPathsOf(container, volumes, imageVolumes, environment);
+    const hostPaths = await hostPathsOf(input, imageVolumes, environment, pins);
     const made = containerConfigOf({
       pod,
       container,

@@ -1,10 +1,11 @@
-import { chmod, lstat, realpath } from 'node:fs/promises';
+import { chmod, lstat, mkdir, open, readlink, realpath } from 'node:fs/promises';
 import { join, normalize } from 'node:path';
 import type { VolumeMount } from '../../../api/types/core-v1.ts';
-import { makeFolder } from '../../../base/files/make-folder.ts';
+import { hasProc } from '../../../base/system/process-table.ts';
 import { expand } from '../sources/environment.ts';
 import { MissingSourceError } from '../sources/missing-source.ts';
 import { writableAdvice } from './host-path.ts';
+import type { SubPathPins } from './sub-path-pins.ts';
 
 function expandAll(text: string, environment: ReadonlyMap<string, string>): string {
   for (const [, name] of text.matchAll(/\$\$|\$\(([^)]*)\)/g)) {
@@ -24,30 +25,44 @@ export function subPathOf(mount: VolumeMount, environment: ReadonlyMap<string, s
   return subPath;
 }
 
+/** Linux's O_PATH, which opens any kind of file without reading it. */
+const pathOnly = 0o10000000;
+
+/** Opens a path. `fixed` leads to the same file until `opened` is disposed of, even if a container renames files. */
+async function hold(path: string, opened: AsyncDisposableStack): Promise<{ real: string; fixed: string }> {
+  if (!hasProc) return { real: await realpath(path), fixed: path };
+  const { fd } = opened.use(await open(path, pathOnly));
+  const fixed = `${await realpath('/proc/self')}/fd/${fd}`;
+  return { real: await readlink(fixed), fixed };
+}
+
 /**
- * Returns the host path of a subPath. Creates missing folders with the volume's file mode, so that its users can write
- * to them. Throws if a symlink, which an earlier container may have created, leads out of the volume.
+ * Returns the host path of a subPath, or its pin. Creates missing folders with the volume's file mode, so that its
+ * users can write to them. Throws if a symlink, which a container may have created, leads out of the volume.
  */
-export async function placeSubPath(volume: string, subPath: string): Promise<string> {
-  const root = await realpath(volume);
+export async function placeSubPath(volume: string, subPath: string, pin?: SubPathPins['pin']): Promise<string> {
+  await using opened = new AsyncDisposableStack();
+  let held = await hold(volume, opened);
+  const root = held.real;
   const { mode } = await lstat(root);
-  let path = root;
   for (const name of normalize(subPath).split('/')) {
     if (name === '' || name === '.') continue;
-    const next = join(path, name);
-    if ((await lstat(next).catch(() => undefined)) === undefined) {
-      await makeFolder(next).catch((error: NodeJS.ErrnoException) => {
-        if (error.code !== 'EROFS') throw error;
-        throw new MissingSourceError(
-          `cannot create the subPath ${subPath}, because ${root} is read-only for this node: ${writableAdvice}`,
-        );
+    const next = join(held.fixed, name);
+    const isNew = (await lstat(next).catch(() => undefined)) === undefined;
+    if (isNew) {
+      await mkdir(next).catch(({ code }: NodeJS.ErrnoException) => {
+        if (code === 'EEXIST') return;
+        const why = code === 'EROFS' ? `, because ${root} is read-only for this node: ${writableAdvice}` : `: ${code}`;
+        throw new MissingSourceError(`cannot create the subPath ${subPath}${why}`);
       });
-      await chmod(next, mode & 0o7777);
     }
-    path = await realpath(next);
-    if (path !== root && !path.startsWith(join(root, '/'))) {
+    held = await hold(next, opened).catch(({ code }: NodeJS.ErrnoException) => {
+      throw new MissingSourceError(`cannot open the subPath ${subPath}: ${code}`);
+    });
+    if (held.real !== root && !held.real.startsWith(join(root, '/'))) {
       throw new MissingSourceError(`volume: subPath ${subPath} leads out of the volume`);
     }
+    if (isNew) await chmod(held.fixed, mode & 0o7777);
   }
-  return path;
+  return pin ? await pin(held.fixed) : held.real;
 }
