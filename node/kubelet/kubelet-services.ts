@@ -97,6 +97,7 @@ function makeHousekeeping(parts: ServiceParts, usage: UsageReader, history: Usag
     },
     end: (pod, failure) => void workers.disrupt(pod.metadata?.uid ?? '', failure),
     hasEnded: (pod) => workers.hasEnded(pod.metadata?.uid ?? ''),
+    isUnmounted: (pod) => workers.isUnmounted(pod.metadata?.uid ?? ''),
     warn(reason, message) {
       const own = node();
       if (own) recorder.event(nodes, own, 'Warning', reason, message);

@@ -301,3 +301,19 @@ for (const volumeHandle of [undefined, 'another']) {
     await eventually('the disk is detached', () => !store.find(volumeAttachments, '', name));
   });
 }
+
+void t.test('no disk is attached for a lost claim, or for an ephemeral claim of another pod', async (t) => {
+  const { create, runOn, attachments } = await withMountedVolume(t);
+  create(persistentVolumeClaims, { metadata: { name: 'copy' }, spec: { volumeName: 'pv' }, status: { phase: 'Lost' } });
+  create(persistentVolumeClaims, { metadata: { name: 'p-data' }, spec: { volumeName: 'pv' } });
+  const volumes = [
+    { name: 'copy', persistentVolumeClaim: { claimName: 'copy' } },
+    { name: 'data', ephemeral: {} },
+  ];
+  await sleep(100);
+  create(pods, { metadata: { name: 'p' }, spec: { volumes, nodeName: 'n2' } });
+  runOn('n3');
+  const attachedTo = () => attachments().map(({ spec }) => spec.nodeName);
+  await eventually('the last pod has its attachment', () => attachedTo().includes('n3'));
+  t.strictSame(attachedTo().toSorted(), ['n1', 'n3']);
+});

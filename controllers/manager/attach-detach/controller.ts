@@ -10,7 +10,7 @@ import type {
 import type { CSIDriver, VolumeAttachment } from '../../../api/types/storage-v1.ts';
 import { isReady } from '../../../api/meta/conditions.ts';
 import { deepEqual } from '../../../api/meta/deep-equal.ts';
-import { claimNamesOf } from '../../../api/pods/pod-references.ts';
+import { claimNameOf, claimNamesOf } from '../../../api/pods/pod-references.ts';
 import { hasTaint, outOfServiceTaint } from '../../../api/pods/tolerations.ts';
 import { elapsedMs } from '../../../base/clock.ts';
 import { ifFound, isAlreadyExists } from '../../../client/api-errors.ts';
@@ -22,7 +22,7 @@ import {
   pods,
   volumeAttachments,
 } from '../../../client/resources.ts';
-import { keyOf, type KubeClient, type Lister, type ResourceClient } from '../../../client/types.ts';
+import { controllerOf, keyOf, type KubeClient, type Lister, type ResourceClient } from '../../../client/types.ts';
 import { attachmentName, mountedNameOf, uniqueVolumeName } from '../../../client/volume-attachment.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { keyReconciler } from '../key-reconciler.ts';
@@ -47,9 +47,18 @@ function isDone(pod: Pod): boolean {
   return isPodFinished(pod) || (pod.metadata?.deletionTimestamp !== undefined && isIdle);
 }
 
-/** Returns '' for a pending claim, because the volume that it names may belong to another claim. */
+/** Returns '' for a pending or lost claim, because the volume that it names may belong to another claim. */
 const boundVolumeOf = (claim: PersistentVolumeClaim | undefined): string =>
-  claim?.status?.phase === 'Pending' ? '' : (claim?.spec?.volumeName ?? '');
+  ['Pending', 'Lost'].includes(claim?.status?.phase ?? '') ? '' : (claim?.spec?.volumeName ?? '');
+
+/** Leaves out the claim of an ephemeral volume if the pod does not own it. */
+function volumeNamesOf(pod: Pod, { claimNamed }: AttachmentInput): Set<string> {
+  const names = (pod.spec?.volumes ?? []).flatMap((volume) => {
+    const claim = claimNamed(pod.metadata?.namespace ?? '', claimNameOf(pod, volume) ?? '');
+    return claim && (!volume.ephemeral || controllerOf(claim)?.uid === pod.metadata?.uid) ? boundVolumeOf(claim) : [];
+  });
+  return new Set(names);
+}
 
 /** The wanted attachments by name: one per volume and node, if a pod on that node needs the volume. */
 function wantedAttachments(input: AttachmentInput): Map<string, WantedAttachment> {
@@ -57,8 +66,7 @@ function wantedAttachments(input: AttachmentInput): Map<string, WantedAttachment
   for (const pod of input.pods) {
     const nodeName = pod.spec?.nodeName;
     if (!nodeName || isDone(pod)) continue;
-    for (const name of new Set(claimNamesOf(pod))) {
-      const volumeName = boundVolumeOf(input.claimNamed(pod.metadata?.namespace ?? '', name));
+    for (const volumeName of volumeNamesOf(pod, input)) {
       const csi = input.volumeNamed(volumeName)?.spec?.csi;
       if (!csi || input.driverNamed(csi.driver)?.spec.attachRequired === false) continue;
       const attachment = attachmentFor(csi, volumeName, nodeName);
@@ -183,7 +191,8 @@ const watches = [
   }),
   watch(persistentVolumeClaims, {
     on: ['added', 'updated'],
-    when: (claim, before) => boundVolumeOf(claim) !== boundVolumeOf(before),
+    when: (claim, before) =>
+      boundVolumeOf(claim) !== boundVolumeOf(before) || controllerOf(claim)?.uid !== controllerOf(before ?? {})?.uid,
     wakes,
   }),
   watch(persistentVolumes, { on: ['added'], when: ({ spec }) => spec?.csi !== undefined, wakes }),

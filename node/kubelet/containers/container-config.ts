@@ -58,7 +58,8 @@ function mountOf(
   { recursiveReadOnlyMounts }: HandlerFeatures,
 ): Mount {
   const isReadOnly =
-    volume !== undefined && (volume.persistentVolumeClaim?.readOnly === true || isMadeOfObjects(volume));
+    volume !== undefined &&
+    ((volume.persistentVolumeClaim ?? volume.csi)?.readOnly === true || isMadeOfObjects(volume));
   return {
     containerPath: mount.mountPath.startsWith('/') ? mount.mountPath : `/${mount.mountPath}`,
     hostPath,

@@ -90,10 +90,10 @@ void t.test('rankPods skips critical pods, and sorts by whether usage exceeds re
     { pod: pod('modest', within), stats: using(500 * Mi) },
     { pod: pod('important', { priority: 10 }), stats: using(800 * Mi) },
     { pod: pod('small'), stats: using(10 * Mi) },
-    { pod: pod('large'), stats: using(300 * Mi) },
+    { pod: pod('large-uid', {}, { 'kubernetes.io/config.source': 'file' }), stats: using(300 * Mi) },
   ];
   const names = rankPods(candidates, 'memory.available').map((each) => each.pod.metadata?.name);
-  t.strictSame(names, ['large', 'small', 'important', 'modest']);
+  t.strictSame(names, ['large-uid', 'small', 'important', 'modest'], 'a pod from the API cannot pose as a static pod');
   t.end();
 });
 

@@ -1,7 +1,7 @@
 import { podRequests } from '../../../api/pods/pod-resources.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { mirrorAnnotation } from '../../../api/validation/pod-annotations.ts';
-import { sourceAnnotation } from '../static/manifest.ts';
+import { isStatic } from '../static/manifest.ts';
 import type { PodStats } from '../stats/summary-types.ts';
 import { signals, type Signal } from './thresholds.ts';
 
@@ -24,7 +24,7 @@ export const systemCriticalPriority = 2_000_000_000;
 export const isCritical = ({ metadata, spec }: Pod): boolean =>
   (spec?.priority ?? 0) >= systemCriticalPriority ||
   metadata?.annotations?.[mirrorAnnotation] !== undefined ||
-  (metadata?.annotations?.[sourceAnnotation] ?? 'api') !== 'api';
+  isStatic({ metadata });
 
 /** Sorts pods for eviction: those that exceed their requests first, then lowest priority, then largest excess. */
 export function rankPods(candidates: readonly Candidate[], signal: Signal): Candidate[] {

@@ -34,6 +34,7 @@ function fullNode(more: object) {
     evict: stop,
     end: stop,
     hasEnded: ({ metadata }: Pod) => ['failed', 'held', ...stopped].includes(metadata?.name ?? ''),
+    isUnmounted: () => true,
     warn: () => {},
     changed: () => {},
   } as never);

@@ -27,7 +27,9 @@ async function removeEndedContainers(cri: Pick<CriClient, 'call'>, ended: readon
 }
 
 export interface HousekeepingOptions
-  extends Pick<EvictionManagerOptions, 'usage' | 'evict' | 'changed'>, Pick<NodeShutdownOptions, 'end' | 'hasEnded'> {
+  extends
+    Pick<EvictionManagerOptions, 'usage' | 'evict' | 'changed' | 'hasEnded'>,
+    Pick<NodeShutdownOptions, 'end' | 'isUnmounted'> {
   readonly cri: CriClient;
   readonly clock: Clock;
   readonly log: Log;

@@ -116,6 +116,8 @@ export interface PodRecord {
   endsAtMs: number | undefined;
   /** true if the pod has terminated and will not restart */
   finished: boolean;
+  /** true if the pod has finished, and its CSI volumes are unmounted */
+  isUnmounted: boolean;
 }
 
 export const newRecord = (uid: string): PodRecord => ({
@@ -150,6 +152,7 @@ export const newRecord = (uid: string): PodRecord => ({
   stoppedSandboxes: new Set(),
   endsAtMs: undefined,
   finished: false,
+  isUnmounted: false,
 });
 
 /**

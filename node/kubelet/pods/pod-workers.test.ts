@@ -30,7 +30,12 @@ function runPod(t: Test, image: string, pull: () => Promise<never>, more: object
     clock: { ...systemClock, monotonicMs: () => 0 }, // no back-off expires
     log: silentLog,
     recorder: { event: () => {} },
-    files: { logDir: () => '/l', terminationMessages: async () => new Map(), removeEmptyDirs: async () => {} },
+    files: {
+      podDir: () => '/p',
+      logDir: () => '/l',
+      terminationMessages: async () => new Map(),
+      removeEmptyDirs: async () => {},
+    },
     dns: { servers: [], domain: 'cluster.local' },
     hostIps: [],
     simulates: () => false,
@@ -215,4 +220,14 @@ void t.test('a pod that shrinks during its image pull frees the room at once', a
   workers.set({ metadata: { uid: 'other' } });
   await eventually('another pod is checked', () => held !== undefined);
   t.strictSame(held?.[0]?.spec?.containers, requesting('1').spec?.containers);
+});
+
+void t.test('a pod has ended before its volumes are unmounted', async (t) => {
+  const unmounted = Promise.withResolvers<void>();
+  const { workers } = runPod(t, 'large', longPull(t), { csi: { unpublishAll: () => unmounted.promise } });
+  workers.disrupt('u', { reason: 'Terminated', message: '', graceMs: 0, isDisruption: true });
+  await eventually('the pod ends', () => workers.hasEnded('u'));
+  t.equal(workers.isUnmounted('u'), false);
+  unmounted.resolve();
+  await eventually('its volumes are unmounted', () => workers.isUnmounted('u'));
 });

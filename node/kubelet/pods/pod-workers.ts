@@ -92,6 +92,11 @@ export class PodWorkers {
     return this.#records.get(uid)?.finished ?? true;
   }
 
+  /** Returns true if the pod has ended, and needs no CSI driver any more. */
+  isUnmounted(uid: string): boolean {
+    return this.#records.get(uid)?.isUnmounted ?? true;
+  }
+
   /** Returns the pod with its last computed status. Clients may see that status before the kubelet's informer does. */
   withLatestStatus(pod: Pod): Pod {
     return { ...pod, status: this.#records.get(pod.metadata?.uid ?? '')?.status ?? pod.status };
@@ -325,6 +330,7 @@ export class PodWorkers {
     }
     record.finished = true;
     await this.#options.actions.releaseVolumes(record.uid);
+    record.isUnmounted = true;
     if (pod?.status?.reason === 'Evicted' && isPodFinished(pod) && record.failure?.isDisruption === false) {
       // free the disk now: the pod exceeded a storage limit, and each pod that replaces it may do the same
       for (const { id } of observed.containers)

@@ -13,8 +13,8 @@ export interface NodeShutdownOptions {
   /** returns the pods that run here and have not ended */
   readonly pods: () => readonly Pod[];
   readonly end: (pod: Pod, failure: Required<Failure>) => void;
-  /** returns true if no process of the pod is left */
-  readonly hasEnded: (pod: Pod) => boolean;
+  /** returns true if the pod has ended and its volumes are unmounted, so that a later group may stop their drivers */
+  readonly isUnmounted: (pod: Pod) => boolean;
   /** called when the node starts or stops refusing pods, so that the kubelet updates the node's status */
   readonly changed: () => void;
 }
@@ -64,7 +64,7 @@ export class NodeShutdown {
   }
 
   async #endPods(): Promise<void> {
-    const { clock, log, settings, pods, end, hasEnded, changed } = this.#options;
+    const { clock, log, settings, pods, end, isUnmounted, changed } = this.#options;
     const steps = planShutdown(pods(), settings);
     log.info(
       { pods: steps.reduce((sum, step) => sum + step.pods.length, 0) },
@@ -73,7 +73,7 @@ export class NodeShutdown {
     clock.soon(changed);
     for (const { pods: group, graceMs } of steps) {
       for (const pod of group) end(pod, { ...termination, graceMs, isDisruption: true });
-      await pollUntil(() => group.every(hasEnded), graceMs + reportMs, pollMs, { clock });
+      await pollUntil(() => group.every(isUnmounted), graceMs + reportMs, pollMs, { clock });
     }
   }
 }

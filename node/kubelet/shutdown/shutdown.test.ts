@@ -47,7 +47,7 @@ void t.test('NodeShutdown stops pods one priority group at a time, and refuses n
     settings: twoPeriods,
     pods: () => [dns, pod('web')],
     end: ({ metadata }, { reason, graceMs }) => ended.push(`${metadata?.name} ${reason} ${graceMs}`),
-    hasEnded: () => true,
+    isUnmounted: () => true,
     changed: () => {},
   });
   t.equal(shutdown.refusal, undefined);
@@ -67,7 +67,7 @@ void t.test(
       settings: settings({ shutdownGracePeriod: 1000 }),
       pods: () => [stubborn],
       end: (_, { graceMs }) => (endedAtMs = systemClock.monotonicMs() + graceMs + 300),
-      hasEnded: () => systemClock.monotonicMs() >= endedAtMs,
+      isUnmounted: () => systemClock.monotonicMs() >= endedAtMs,
       changed: () => {},
     });
     await shutdown.begin();

@@ -16,7 +16,7 @@ export class ManifestError extends Error {
   override name = 'ManifestError';
 }
 
-export const sourceAnnotation = 'kubernetes.io/config.source';
+const sourceAnnotation = 'kubernetes.io/config.source';
 export const hashAnnotation = 'kubernetes.io/config.hash';
 
 const gvk = { group: '', version: 'v1', kind: 'Pod' };
@@ -42,7 +42,9 @@ function podIn(text: string): Pod {
   return object;
 }
 
-export const isStatic = ({ metadata }: Pod): boolean => metadata?.annotations?.[sourceAnnotation] === 'file';
+export const isStatic = ({ metadata }: Pod): boolean =>
+  // any pod's author can set the annotation, but a UID from the API server contains dashes
+  metadata?.annotations?.[sourceAnnotation] === 'file' && !metadata.uid?.includes('-');
 
 /** True for a mirror pod: the API object that represents a static pod. */
 export const isMirror = ({ metadata }: Pod): boolean => metadata?.annotations?.[mirrorAnnotation] !== undefined;

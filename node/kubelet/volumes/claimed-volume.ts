@@ -31,6 +31,8 @@ export interface MountPlace extends HostPathPlace {
   readonly localVolumes?: LocalVolumes;
   /** the supplemental groups of the pod's containers; `claimedPath` adds the GID from the volume's annotation */
   readonly groups?: Set<number>;
+  /** the `readOnly` field of the pod's volume */
+  readonly isClaimReadOnly?: boolean;
   /** true if another pod on this node has mounted the volume */
   readonly isShared?: boolean;
   readonly warn: (message: string, reason: string) => void;
@@ -57,6 +59,12 @@ function checkMode(pod: Pod, volumeName: string, { volumeMode = 'Filesystem' }: 
   }
 }
 
+function warnOfOptions({ metadata, spec }: PersistentVolume, { warn }: MountPlace): void {
+  if (!spec?.mountOptions?.length) return;
+  const message = `The mountOptions of volume ${metadata?.name} (${spec.mountOptions.join()}) have no effect, because it is a folder.`;
+  warn(`${message} To prevent writes, set readOnly in the pod.`, 'MountOptionsIgnored');
+}
+
 /**
  * Returns the host path of a `local` volume, which is a folder or a device.
  * The volume's files get the pod's fsGroup, unless the volume's root already has that group or another pod uses them.
@@ -67,12 +75,9 @@ async function localPath(pod: Pod, { metadata, spec }: PersistentVolume, place: 
   const options = spec?.mountOptions ?? [];
   const isDevice = (await stat(path).catch(() => undefined))?.isBlockDevice() === true;
   const found = isDevice
-    ? await mountDevice(path, place.folder, fsType || undefined, options)
+    ? await mountDevice(path, place.folder, fsType || undefined, options, place.isClaimReadOnly)
     : await hostPathOf({ path, type: 'Directory' }, place);
-  if (!isDevice && options.length > 0) {
-    const message = `The mountOptions of volume ${metadata?.name} (${options.join()}) have no effect, because it is a folder.`;
-    place.warn(`${message} To prevent writes, set readOnly in the pod.`, 'MountOptionsIgnored');
-  }
+  if (!isDevice) warnOfOptions({ metadata, spec }, place);
   const group = pod.spec?.securityContext?.fsGroup;
   if (group === undefined || place.isReadOnly || options.includes('ro')) return found;
   const { gid } = await stat(found);
@@ -102,7 +107,10 @@ async function pathOf(
     if (!isReadOnly) await applyFsGroup(path, pod, 'OnRootMismatch');
     return path;
   }
-  if (spec?.hostPath) return hostPathOf(spec.hostPath, place);
+  if (spec?.hostPath) {
+    warnOfOptions(volume, place);
+    return hostPathOf(spec.hostPath, place);
+  }
   if (spec?.local) return localPath(pod, volume, place);
   throw new MissingSourceError(
     `persistent volume "${metadata?.name}": only hostPath, local and CSI volumes are supported by this kubelet`,

@@ -22,6 +22,7 @@ void t.test('an empty device is formatted, and its files survive a remount and t
   const place = join(folder, 'mounted');
   t.teardown(() => unmountBelow(place));
   await t.rejects(mountDevice(device, place, 'ext4', ['ro']), /unformatted/, 'a read-only mount formats nothing');
+  await t.rejects(mountDevice(device, place, 'ext4', [], true), /unformatted/, 'nor does a read-only claim');
   const other = join(folder, 'other');
   t.teardown(() => unmountBelow(other));
   t.strictSame(await Promise.all([place, other].map((each) => mountDevice(device, each))), [place, other]);

@@ -19,17 +19,19 @@ const contentOf = async (device: string): Promise<string> => {
   return stdout.trim();
 };
 
-/** Mounts a device for a pod. Formats the device first if it is empty. */
+/** Mounts a device for a pod. Formats the device first if it is empty, unless it must only be read. */
 export async function mountDevice(
   device: string,
   folder: string,
   fsType = 'ext4',
   options: readonly string[] = [],
+  isClaimReadOnly = false,
 ): Promise<string> {
   if (await isMounted(folder)) return folder;
   await formatting.run(device, async () => {
     if ((await contentOf(device)) !== '') return;
-    if (options.includes('ro')) throw new Error(`cannot mount the unformatted device ${device} read-only`);
+    if (isClaimReadOnly || options.includes('ro'))
+      throw new Error(`cannot mount the unformatted device ${device} read-only`);
     await run(`mkfs.${fsType}`, [device]);
   });
   await mkdir(folder, { recursive: true });

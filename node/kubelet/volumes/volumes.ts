@@ -205,7 +205,12 @@ export async function prepareVolume(context: VolumeContext, volume: Volume): Pro
   if (claimName !== undefined) {
     const isShared = nodePods && isMountedByOthers(pod, claimName, nodePods);
     const more = { folder: deviceFolderOf(podDir, volume.name), mountCsi, localVolumes, groups, isShared, warn };
-    return claimedPath(sources, pod, volume.name, claimName, { ...place, ...more, node: context.node });
+    return claimedPath(sources, pod, volume.name, claimName, {
+      ...place,
+      ...more,
+      node: context.node,
+      isClaimReadOnly: readonly,
+    });
   }
   if (volume.csi && csi) return csi.publishInline(pod, podDir, volume);
   if (volume.image) return ''; // the kubelet pulls it with the containers' images

@@ -14,6 +14,7 @@ import type { KubeClient } from '../../../../client/types.ts';
 import { attachmentName, uniqueVolumeName } from '../../../../client/volume-attachment.ts';
 import { MissingSourceError } from '../../sources/missing-source.ts';
 import type { PodSources } from '../../sources/pod-sources.ts';
+import { releasePins } from '../sub-path-pins.ts';
 import { tryEach } from '../try-each.ts';
 import { applyFsGroup } from '../volume-ownership.ts';
 import { csiCall } from './csi-call.ts';
@@ -281,7 +282,7 @@ export class CsiVolumes {
 
   async #expand(pod: Pod, mounting: Mounting, claimed: ClaimedVolume): Promise<void> {
     const { socket, capabilities, targetPath: volumePath, wanted } = mounting;
-    if (!capabilities.has(nodeCapability.expandVolume)) return;
+    if (wanted.readonly || !capabilities.has(nodeCapability.expandVolume)) return;
     await expandVolume(this.#options, pod, claimed, async (requiredBytes) => {
       const secrets = await secretsOf(this.#options.sources, wanted.source.nodeExpandSecretRef);
       const request = { ...this.#request(pod, mounting), volumePath, capacityRange: { requiredBytes }, secrets };
@@ -311,6 +312,7 @@ export class CsiVolumes {
   /** Unmounts all volumes of a pod. Rejects if a driver does not answer, so that the caller can retry. */
   async unpublishAll(podDir: string): Promise<void> {
     const folder = podVolumes(podDir);
+    await releasePins(podDir);
     await tryEach(await readNames(folder), async (name) => {
       const own = join(folder, name);
       const data = await readData(own);
