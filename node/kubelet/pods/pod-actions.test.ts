@@ -73,7 +73,7 @@ void t.test('a pod with hostUsers: false gets no sandbox from a runtime without 
       event: (_ref: unknown, _pod: unknown, _type: string, reason: string, why: string) =>
         events.push(`${reason}: ${why}`),
     },
-    files: { podDir: () => '/p', logDir: () => '/l' },
+    files: { logDir: () => '/l' },
     dns: { servers: ['192.0.2.1'], domain: 'cluster.local' },
     features: () => featuresOf({}),
     sources: { runtimeHandler: async () => '' },
@@ -96,7 +96,7 @@ void t.test('a sandbox gets the handler of its RuntimeClass, not the name of the
     cri: { call: async (_: string, request: { runtimeHandler: string }) => handlers.push(request.runtimeHandler) },
     clock: systemClock,
     log: silentLog,
-    files: { podDir: () => '/p', logDir: () => '/l' },
+    files: { logDir: () => '/l' },
     dns: { servers: ['192.0.2.1'], domain: 'cluster.local' },
     sources: apiPodSources(client as never, {} as never, systemClock),
     simulates: () => false,
@@ -139,7 +139,7 @@ void t.test('CSI volumes are refreshed although an earlier step of the refresh f
   const actions = new PodActions({
     clock: systemClock,
     log: silentLog,
-    files: { podDir: () => '/p', podDir: () => '/nowhere' },
+    files: { podDir: () => '/nowhere' },
     node: () => ({}),
     userNamespaces: { giveFiles: () => Promise.reject(new Error('the disk is full')) },
     csi: { refresh: async () => void refreshes++ },
