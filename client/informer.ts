@@ -169,6 +169,11 @@ export class ResourceInformer<T extends KubeObject> implements Informer<T> {
     return this.#resource.ref;
   }
 
+  /** False while the cache cannot follow the server, for example because the resource's CRD was deleted. */
+  get isWatching(): boolean {
+    return this.#listWatch.seen !== Infinity;
+  }
+
   get lister(): Lister<T> {
     return this.#cache;
   }

@@ -67,6 +67,16 @@ void t.test('planRestore writes only differences', (t) => {
       { 'jobs/x': a },
       ['+jobs/x {"metadata":{"uid":"a"}}'],
     ],
+    'a DaemonSet with a new pod': [
+      { 'daemonsets/x': a, 'daemonsets/y': object('b'), 'pods/d/x': pod('1', { ownerReferences: [{ uid: 'a' }] }) },
+      { 'daemonsets/x': a, 'daemonsets/y': object('b') },
+      ['-pods/d/x', '-daemonsets/x', '+daemonsets/x {"metadata":{"uid":"a"}}'],
+    ],
+    'a pod that was nominated since': [
+      { 'pods/d/x': object('a', { status: { nominatedNodeName: 'n' } }) },
+      { 'pods/d/x': a },
+      ['-pods/d/x', '+pods/d/x {"metadata":{"uid":"a"}}'],
+    ],
     'encrypted values': [{ 'secrets/x': 'k8s:enc:1' }, { 'secrets/x': 'k8s:enc:2' }, ['+secrets/x k8s:enc:2']],
     'a pod with a new label': [
       { 'pods/d/x': pod('1', { labels: { a: 'b' } }) },

@@ -18,6 +18,7 @@ type StoredObject = Pod;
 const nodesPrefix = '/registry/minions/';
 const podsPrefix = '/registry/pods/';
 const jobsPrefix = '/registry/jobs/';
+const daemonSetsPrefix = '/registry/daemonsets/';
 const autoscalersPrefix = '/registry/horizontalpodautoscalers/';
 export const leasesPrefix = '/registry/leases/';
 
@@ -60,12 +61,19 @@ function hasOtherContainers({ spec: nowSpec, status: now = {} }: Pod, { spec, st
   );
 }
 
+/** The fields on which a kubelet or the scheduler begins to act before the pod's containers change. */
+const ordersOf = ({ spec, status }: Pod): unknown => [
+  spec?.activeDeadlineSeconds,
+  spec?.containers.map(({ image }) => image),
+  status?.nominatedNodeName,
+];
+
 const failuresOf = ({ status }: Job): unknown => [status?.failed, status?.uncountedTerminatedPods?.failed];
 
 /**
  * True if the object must be deleted and created again: its uid differs, it is being deleted, it is a pod whose
- * containers differ, or a Job whose failures differ. A plain update would not make controllers and kubelets clean up
- * after the current object, or forget its backoff.
+ * containers or orders differ, or a Job whose failures differ. A plain update would not make controllers and
+ * kubelets clean up after the current object, or forget its backoff.
  */
 function mustRecreate(key: string, now: StoredValue, before: StoredValue): boolean {
   const current = objectOf(now);
@@ -75,6 +83,7 @@ function mustRecreate(key: string, now: StoredValue, before: StoredValue): boole
     current.metadata?.uid !== wanted.metadata?.uid ||
     (current.metadata?.deletionTimestamp !== undefined && wanted.metadata?.deletionTimestamp === undefined) ||
     (key.startsWith(podsPrefix) && hasOtherContainers(current, wanted)) ||
+    (key.startsWith(podsPrefix) && !isDeepStrictEqual(ordersOf(current), ordersOf(wanted))) ||
     (key.startsWith(jobsPrefix) && !isDeepStrictEqual(failuresOf(current as Job), failuresOf(wanted as Job)))
   );
 }
@@ -114,6 +123,16 @@ function returnedPod(stored: StoredValue): Uint8Array {
 
 const isEqual = (a: StoredValue, b: StoredValue): boolean => Buffer.compare(a.value, b.value) === 0;
 
+/** Returns the uids of the owners of the pods that the restore removes or creates. */
+function ownersOfOtherPods(now: StoredState, snapshot: StoredState): Set<string | undefined> {
+  const others = [...new Map([...now, ...snapshot])].filter(([key, pod]) => {
+    if (!key.startsWith(podsPrefix)) return false;
+    const current = now.get(key);
+    return !current || !snapshot.has(key) || (!isEqual(current, pod) && mustRecreate(key, current, pod));
+  });
+  return new Set(others.flatMap(([, pod]) => objectOf(pod)?.metadata?.ownerReferences?.map(({ uid }) => uid) ?? []));
+}
+
 /**
  * Returns the writes that turn the current objects into those of the snapshot:
  *
@@ -122,21 +141,24 @@ const isEqual = (a: StoredValue, b: StoredValue): boolean => Buffer.compare(a.va
  *     changed                                     written
  *     created again, being deleted, or a pod      removed, then written
  *     or Job that has run differently
- *     an autoscaler                               the same, as its controller remembers recommendations in memory
+ *     an autoscaler, or a Job or DaemonSet        the same, as its controller remembers recommendations or failures
+ *     whose pods are removed or created
  *
  * Heartbeats (Leases and node status) are not rolled back.
  */
 export function planRestore(now: StoredState, snapshot: StoredState): RestorePlan {
   const removed = [...now.keys()].filter((key) => !snapshot.has(key) && !isHeartbeatKey(key));
   const written: { key: string; value: Uint8Array; expires: boolean }[] = [];
+  const owners = ownersOfOtherPods(now, snapshot);
   for (const [key, before] of snapshot) {
     if (isHeartbeatKey(key)) continue;
     const current = now.get(key);
-    const isAutoscaler = key.startsWith(autoscalersPrefix);
-    if (current !== undefined && !isAutoscaler && (isEqual(current, before) || key.startsWith(leasesPrefix))) continue;
+    const hasBackoff = key.startsWith(jobsPrefix) || key.startsWith(daemonSetsPrefix);
+    const isRemembered = hasBackoff ? owners.has(objectOf(before)?.metadata?.uid) : key.startsWith(autoscalersPrefix);
+    if (current !== undefined && !isRemembered && (isEqual(current, before) || key.startsWith(leasesPrefix))) continue;
     const wanted = current && key.startsWith(nodesPrefix) ? nodeWithStatus(current, before) : before;
     if (wanted === undefined) continue;
-    const isCreated = current === undefined || isAutoscaler || mustRecreate(key, current, before);
+    const isCreated = current === undefined || isRemembered || mustRecreate(key, current, before);
     if (current !== undefined && isCreated) removed.push(key);
     // a pod that an earlier restore has brought back may still wait for its containers
     const hasReturned = key.startsWith(podsPrefix) && (isCreated || !isReady(objectOf(current) ?? {}));

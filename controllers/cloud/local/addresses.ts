@@ -51,7 +51,7 @@ export function balancerAddress(
   apiPort: number,
 ): string {
   const net = netOf(apiPort);
-  const own = chosen.get(keyOf(service)) ?? assignedAddress(service, net);
+  const own = assignedAddress(service, net) ?? chosen.get(keyOf(service)); // a restore may have changed the status
   if (own !== undefined) return own;
   const users = new Map<string, Service[]>();
   for (const other of all) {

@@ -1,7 +1,7 @@
 import t from 'tap';
 import type { ResourceQuota } from '../../../api/types/core-v1.ts';
 import { sleep, systemClock } from '../../../base/clock.ts';
-import { pods, resourceQuotas } from '../../../client/resources.ts';
+import { configMaps, pods, resourceQuotas } from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { FakeStatus } from '../../../client/testing/fake-store.ts';
 import { startCluster } from '../testing/cluster.ts';
@@ -108,4 +108,23 @@ void t.test('concurrent counts all wait for the first discovery', async (test) =
   const lists = await Promise.all(['a', 'b'].map((namespace) => counted.list('', 'configmaps', namespace)));
   await counted.stop();
   test.strictSame(lists, [[], []]);
+});
+
+void t.test('a quota is not counted from a cache whose watch is interrupted', async (test) => {
+  const controllers = ['resourcequota-controller'];
+  const { create, server, store, patch } = await startCluster(test, { controllers, leaderElect: false });
+  const status = (): ResourceQuota['status'] => (store.get(resourceQuotas, 'default', 'q') as ResourceQuota).status;
+  create(resourceQuotas, { metadata: { name: 'q' }, spec: { hard: { 'count/configmaps': '1' } } });
+  await eventually('the quota is counted', () => status()?.used?.['count/configmaps'] === '0');
+  server.intercept = (_, path) =>
+    path === '/api/v1/configmaps' ? new FakeStatus(404, 'NotFound', 'not served now') : undefined;
+  server.dropWatches();
+  create(configMaps, { metadata: { name: 'c' } });
+  patch(resourceQuotas, 'q', {
+    spec: { hard: { 'count/configmaps': '2' } },
+    status: { used: { 'count/configmaps': '1' } },
+  });
+  await eventually('the quota is checked', () => status()?.hard?.['count/configmaps'] === '2');
+  await sleep(2 * quietMs);
+  test.equal(status()?.used?.['count/configmaps'], '1');
 });

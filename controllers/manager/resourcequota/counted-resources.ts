@@ -38,13 +38,15 @@ export class CountedResources {
 
   /**
    * Waits for the informer's initial list, then returns the resource's objects in the namespace. Returns undefined if
-   * the server does not currently serve the resource. Rejects if the initial list does not arrive in time.
+   * the server does not currently serve the resource. Rejects if the cache is not up to date.
    */
   async list(group: string, resource: string, namespace: string): Promise<readonly KubeObject[] | undefined> {
     const watched = await this.#watched(group, resource);
     if (watched === undefined) return undefined;
     await watched.listed;
     if (!watched.isListed) throw new Error('the initial list has not arrived yet');
+    if (watched.informer instanceof ResourceInformer && !watched.informer.isWatching)
+      throw new Error('the watch is interrupted');
     return watched.informer.lister.list(namespace);
   }
 
