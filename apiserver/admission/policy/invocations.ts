@@ -137,10 +137,11 @@ export const hooksFor = async <P extends Policy, B extends Binding>(
   const bindings = (await store.list(group, bindingResource)) as readonly B[];
   if (bindings.length === 0) return [];
   const policies = (await store.list(group, policyResource)) as readonly P[];
+  const byPolicy = Map.groupBy(bindings, ({ spec }) => spec?.policyName);
   const hooks: Hook<P, B>[] = [];
   for (const policy of policies) {
-    const own = bindings.filter(({ spec }) => spec?.policyName === nameOf(policy));
-    if (own.length > 0) hooks.push(...(await hooksOf(policy, own, request, store)));
+    const own = byPolicy.get(nameOf(policy));
+    if (own) hooks.push(...(await hooksOf(policy, own, request, store)));
   }
   return hooks;
 };
