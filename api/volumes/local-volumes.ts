@@ -21,8 +21,8 @@ export const sharedVolumesLabel = 'kuorum.dev/shared-volumes';
 const removalPrefix = 'volumes.kuorum.dev/';
 export type Removal = 'remove' | 'removed';
 
-/** True for the folder names that the provisioner creates. Nodes delete no other folders. */
-export const isVolumeName = (name: string): boolean => /^pvc-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(name);
+/** Matches the folder names that the provisioner creates. Nodes delete no other folders. */
+const folderName = /^pvc-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
 export const volumeNameOf = (claimUid: string): string => `pvc-${claimUid}`;
 
@@ -42,4 +42,4 @@ export const removalsOf = (annotations: Readonly<Record<string, string>> = {}, a
   Object.entries(annotations)
     .filter(([key, value]) => key.startsWith(removalPrefix) && value === at)
     .map(([key]) => key.slice(removalPrefix.length))
-    .filter(isVolumeName);
+    .filter((name) => folderName.test(name));

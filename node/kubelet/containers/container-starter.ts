@@ -14,12 +14,13 @@ import { PullError, StartError, ensureImage, type PullContext } from '../images/
 import type { MissingImages } from '../missing-images.ts';
 import type { KubeletOptions } from '../kubelet-options.ts';
 import { isMadeOfObjects } from '../plan/mounted-volumes.ts';
+import type { LocalVolumes } from '../volumes/local-volumes.ts';
 import { makeMountPoints } from '../volumes/nested-mounts.ts';
 import type { PodFiles } from '../pod-files.ts';
 import { MissingSourceError } from '../sources/missing-source.ts';
 import type { PodSources } from '../sources/pod-sources.ts';
 import { handlerFeatures, type RuntimeFeatures } from '../runtime/runtime-features.ts';
-import { SubPathPins } from '../volumes/sub-path-pins.ts';
+import { SubPathPins, type Held } from '../volumes/sub-path-pins.ts';
 import { placeSubPath, subPathOf } from '../volumes/sub-path.ts';
 
 export type EventSink = (type: 'Normal' | 'Warning', reason: string, message: string) => void;
@@ -28,6 +29,8 @@ export interface StarterOptions {
   readonly cri: CriClient;
   readonly clock: Clock;
   readonly files: PodFiles;
+  readonly localVolumes: LocalVolumes;
+  readonly runtimeEndpoint: KubeletOptions['runtimeEndpoint'];
   readonly sources: PodSources;
   readonly node: () => NodeFacts;
   readonly machineMemory: number;
@@ -109,6 +112,12 @@ const devicePathsOf = ({ volumeDevices = [] }: Container, volumes: ReadonlyMap<s
     return path;
   });
 
+/** Only the built-in runtime is sure to see the kubelet's mounts. */
+const pinsFor = (options: StarterOptions, { pod, sandboxId }: StartInput): SubPathPins | undefined =>
+  options.runtimeEndpoint === 'oci' && !options.isSimulated(sandboxId)
+    ? new SubPathPins(options.files.podDir(pod.metadata?.uid ?? ''), options.localVolumes)
+    : undefined;
+
 /** Returns the host path of each volume that a container mounts; '' for image volumes, which the runtime mounts. */
 async function hostPathsOf(
   { pod, container, volumes }: StartInput,
@@ -125,8 +134,8 @@ async function hostPathsOf(
     const volume = volumes.get(mount.name);
     if (volume === undefined) throw new MissingSourceError(`cannot find volume "${mount.name}" to mount`);
     const subPath = subPathOf(mount, environment);
-    const isFixed = pod.spec?.volumes?.some((each) => each.name === mount.name && isMadeOfObjects(each));
-    const pin = !isFixed && pins?.canPin(volume) ? pins.pin : undefined;
+    const spec = pod.spec?.volumes?.find(({ name }) => name === mount.name);
+    const pin = pins && spec && ((held: Held) => pins.pathOf(spec, volume, held));
     paths.push(subPath === '' ? volume : await placeSubPath(volume, subPath, pin));
   }
   return paths;
@@ -164,7 +173,7 @@ export async function startContainer(options: StarterOptions, input: StartInput)
   const pull = { cri, pod, container, sandboxConfig, sources, nowMs, event, isOffline };
   const image = await unlessAborted(isOffline ? ensureImage(pull).catch(adviseToLoad) : ensureImage(pull), signal);
   const imageVolumes = await unlessAborted(imageVolumesOf(pull), signal);
-  await using pins = isSimulated(sandboxId) ? undefined : new SubPathPins(files.podDir(pod.metadata?.uid ?? ''));
+  await using pins = pinsFor(options, input);
   const config = await step('CreateContainerConfigError', async () => {
     refuseRoot(pod, container, isSimulated(sandboxId) ? undefined : image.user);
     const environment = await environmentOf({

@@ -91,7 +91,7 @@ else {
     await node.load(image);
     await node.client.resource(secrets).create({ metadata: { name: 's' }, data: { key: 'c2VjcmV0' } }, 'default');
     const volumeMounts = [
-      { name: 'v', mountPath: '/v' },
+      { name: 'v', mountPath: '/v', subPath: 'part' },
       { name: 'secret', mountPath: '/secret' },
     ];
     const containers = [{ name: 'c', image, command: ['sh', '-c', script], volumeMounts }];

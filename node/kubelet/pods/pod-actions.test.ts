@@ -116,7 +116,7 @@ void t.test('a container starts with the handler of its sandbox, even if the Run
     cri: { call: async (method: string) => calls.push(method) && { image: { id: 'i' }, containerId: 'c' } },
     clock: systemClock,
     recorder: { event: () => {} },
-    files: { podDir: () => '/p', logDir: () => '/l', containerMounts: async () => [] },
+    files: { logDir: () => '/l', containerMounts: async () => [] },
     dns: { servers: ['192.0.2.1'], domain: 'cluster.local' },
     features: () => featuresOf({ runtimeHandlers: [{ name: 'crun', features }] }),
     sources: { runtimeHandler: () => Promise.reject(new Error('not found')), services: () => [] },

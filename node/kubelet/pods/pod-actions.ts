@@ -21,7 +21,6 @@ import { dnsConfigOf, hostResolver, type ClusterDns } from '../containers/dns-co
 import { earlierContainers } from '../containers/earlier-containers.ts';
 import { StartError } from '../images/image-puller.ts';
 import { runHook } from '../containers/lifecycle-hooks.ts';
-import type { LocalVolumes } from '../volumes/local-volumes.ts';
 import { tryEach } from '../volumes/try-each.ts';
 import { mountedVolumes } from '../plan/mounted-volumes.ts';
 import { newestOf, type ObservedPod } from '../plan/observed-pod.ts';
@@ -49,7 +48,6 @@ export interface PodActionsOptions extends StarterOptions, ExpansionOptions {
   readonly cgroups: PodCgroups | undefined;
   /** undefined if this node has no CSI drivers */
   readonly csi: CsiVolumes | undefined;
-  readonly localVolumes: LocalVolumes;
   readonly pods: () => readonly Pod[];
   readonly hostIps: readonly string[];
   /** the longest delay between restarts of a crashing container */

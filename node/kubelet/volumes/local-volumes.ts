@@ -84,6 +84,11 @@ export class LocalVolumes {
     return maybeReadLink(link);
   }
 
+  /** True if `path` is the folder of one of these volumes. */
+  has(path: string): boolean {
+    return this.#folders.includes(dirname(path));
+  }
+
   /** Resolves with the volume's folder. Rejects if its data is missing, unless the pod that uses it is simulated. */
   async folderOf(volume: PersistentVolume, isSimulated = false): Promise<string> {
     const { name = '', annotations } = volume.metadata ?? {};

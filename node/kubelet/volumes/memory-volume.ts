@@ -11,7 +11,7 @@ const run = promisify(execFile);
 const resolved = (folder: string): Promise<string> => realpath(folder).catch(() => folder);
 
 /** Returns the mount points at or below the folder, the innermost first. Returns [] if /proc is missing. */
-async function mountsBelow(folder: string): Promise<string[]> {
+export async function mountsBelow(folder: string): Promise<string[]> {
   const mounts = (await readFile('/proc/self/mounts', 'utf8').catch(undefinedIfMissing)) ?? '';
   const paths = mounts
     .split('\n')

@@ -1,4 +1,13 @@
-import { existsSync, globSync, readFileSync, readdirSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  globSync,
+  mkdirSync,
+  readFileSync,
+  readdirSync,
+  renameSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { eventually } from '../../../testing/eventually.ts';
@@ -7,6 +16,10 @@ import { Containers } from '../../runtime/container/containers.ts';
 import { ociMissing } from '../../runtime/testing/busybox.ts';
 import { startOciNode } from '../testing/oci-node.ts';
 import { hasOwnNetwork, inOwnNetwork } from '../testing/own-network.ts';
+import { LocalVolumes } from './local-volumes.ts';
+import { mountMemory, unmountBelow } from './memory-volume.ts';
+import { SubPathPins } from './sub-path-pins.ts';
+import { placeSubPath } from './sub-path.ts';
 
 const image = 'kuorum.test/busybox:1';
 const options = { skip: ociMissing(), timeout: 300_000 };
@@ -41,5 +54,26 @@ else {
     t.match(await node.logOf('p'), / F inside$/m);
     t.strictSame(readdirSync(outside), ['file']);
     t.notMatch(readFileSync('/proc/self/mounts', 'utf8'), /sub-paths/, 'no pin is left');
+  });
+
+  void t.test('a pin is made only of a volume of the kubelet, and never lacks a mount', options, async (t) => {
+    const dataDir = temporaryFolder(t);
+    const podDir = join(dataDir, 'pods/u');
+    await using pins = new SubPathPins(podDir, await LocalVolumes.open(dataDir));
+    const isPinned = async (source: object, root: string) => {
+      mkdirSync(root, { recursive: true });
+      return (await placeSubPath(root, 's', (held) => pins.pathOf({ name: 'v', ...source }, root, held))).includes(
+        'sub-paths',
+      );
+    };
+    const provisioned = join(dataDir, 'volumes/pvc-1');
+    t.ok(await isPinned({ persistentVolumeClaim: {} }, provisioned));
+    t.notOk(await isPinned({ persistentVolumeClaim: {} }, join(dataDir, 'mine/pvc-1')));
+    for (const root of [provisioned, join(podDir, 'volumes/other')]) t.notOk(await isPinned({ hostPath: {} }, root));
+    const inner = join(podDir, 'volumes/v/s/inner');
+    mkdirSync(inner, { recursive: true });
+    await mountMemory(inner, 4096);
+    t.notOk(await isPinned({ emptyDir: {} }, join(podDir, 'volumes/v')));
+    await unmountBelow(inner);
   });
 }

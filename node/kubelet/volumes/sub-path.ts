@@ -5,7 +5,7 @@ import { hasProc } from '../../../base/system/process-table.ts';
 import { expand } from '../sources/environment.ts';
 import { MissingSourceError } from '../sources/missing-source.ts';
 import { writableAdvice } from './host-path.ts';
-import type { SubPathPins } from './sub-path-pins.ts';
+import type { Held } from './sub-path-pins.ts';
 
 function expandAll(text: string, environment: ReadonlyMap<string, string>): string {
   for (const [, name] of text.matchAll(/\$\$|\$\(([^)]*)\)/g)) {
@@ -28,8 +28,8 @@ export function subPathOf(mount: VolumeMount, environment: ReadonlyMap<string, s
 /** Linux's O_PATH, which opens any kind of file without reading it. */
 const pathOnly = 0o10000000;
 
-/** Opens a path. `fixed` leads to the same file until `opened` is disposed of, even if a container renames files. */
-async function hold(path: string, opened: AsyncDisposableStack): Promise<{ real: string; fixed: string }> {
+/** Opens a path until `opened` is disposed of. */
+async function hold(path: string, opened: AsyncDisposableStack): Promise<Held> {
   if (!hasProc) return { real: await realpath(path), fixed: path };
   const { fd } = opened.use(await open(path, pathOnly));
   const fixed = `${await realpath('/proc/self')}/fd/${fd}`;
@@ -40,7 +40,11 @@ async function hold(path: string, opened: AsyncDisposableStack): Promise<{ real:
  * Returns the host path of a subPath, or its pin. Creates missing folders with the volume's file mode, so that its
  * users can write to them. Throws if a symlink, which a container may have created, leads out of the volume.
  */
-export async function placeSubPath(volume: string, subPath: string, pin?: SubPathPins['pin']): Promise<string> {
+export async function placeSubPath(
+  volume: string,
+  subPath: string,
+  pin?: (held: Held) => Promise<string>,
+): Promise<string> {
   await using opened = new AsyncDisposableStack();
   let held = await hold(volume, opened);
   const root = held.real;
@@ -57,12 +61,14 @@ export async function placeSubPath(volume: string, subPath: string, pin?: SubPat
       });
     }
     held = await hold(next, opened).catch(({ code }: NodeJS.ErrnoException) => {
-      throw new MissingSourceError(`cannot open the subPath ${subPath}: ${code}`);
+      const why =
+        code === 'ENOTDIR' ? 'a file is in its way' : `${code}. A symlink in it must be relative, and have a target`;
+      throw new MissingSourceError(`cannot open the subPath ${subPath}: ${why}`);
     });
     if (held.real !== root && !held.real.startsWith(join(root, '/'))) {
       throw new MissingSourceError(`volume: subPath ${subPath} leads out of the volume`);
     }
     if (isNew) await chmod(held.fixed, mode & 0o7777);
   }
-  return pin ? await pin(held.fixed) : held.real;
+  return pin ? await pin(held) : held.real;
 }

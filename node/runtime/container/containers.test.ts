@@ -68,7 +68,7 @@ void t.test('the runtime restarts although it cannot save what it finds, as on a
     // without its folder, a record cannot be saved
     commands: { remove: async (id: string) => rmSync(join(folder, name, id), { recursive: true }) },
     hostPorts: { close: () => {} },
-    network: { disconnect: async () => {} },
+    network: { disconnect: async () => {}, release: () => {} },
   });
   const sandboxes = await Sandboxes.open(partsIn('sandboxes') as never);
   t.equal(sandboxes.get('b').state, sandboxState.notReady);

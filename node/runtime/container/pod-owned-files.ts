@@ -23,6 +23,7 @@ const volumeOfOnePod = /^(?!kubernetes\.io~)|^kubernetes\.io~(empty-dir|configma
 function isOfPod({ hostPath }: Mount, podUid: string): boolean {
   const [folder = '', ...names] = (hostPath.split(`/pods/${podUid}/`)[1] ?? '').split('/');
   if (folder === 'volumes') return volumeOfOnePod.test(names.join('/'));
+  if (folder === 'sub-paths') return names[0] === 'empty-dir';
   return folder === 'etc-hosts' || folder === 'containers';
 }
 
