@@ -11,7 +11,7 @@ import { nodes, pods, services } from '../../client/resources.ts';
 import type { Informer } from '../../client/types.ts';
 import { admissionFailure, nodeFailure, pressureFailure } from './pods/admission.ts';
 import type { PodCgroups } from './cgroups/pod-cgroups.ts';
-import { isMirror } from './static/manifest.ts';
+import { isMirror, isStaticUid } from './static/manifest.ts';
 import { csiStorage } from './volumes/csi/csi-storage.ts';
 import type { Kubelet, KubeletOptions } from './kubelet-options.ts';
 import { makeServices, podCgroupsOf, type KubeletServices } from './kubelet-services.ts';
@@ -205,18 +205,29 @@ export class NodeKubelet implements Kubelet {
 
   /** Cleans up the containers and files of pods that were deleted while no kubelet ran. */
   async #removeLeftovers(): Promise<void> {
-    await Promise.all([this.#pods.synced(), this.#services.staticPods.listed()]);
+    await this.#pods.synced();
     this.#synced = true;
+    await this.#endUnknownPods();
+    if (this.#services.staticPods.isListed) return;
+    await this.#services.staticPods.listed();
+    await this.#endUnknownPods();
+  }
+
+  /** False while a pod with this uid may exist without our knowledge. */
+  #wouldKnow(uid: string): boolean {
+    return this.#synced && (!isStaticUid(uid) || this.#services.staticPods.isListed);
+  }
+
+  async #endUnknownPods(): Promise<void> {
+    const uids = [...this.#lifecycle.uids(), ...(await this.#files.uids())];
     const known = new Set(this.#podList().map(({ metadata }) => metadata?.uid));
-    for (const uid of [...this.#lifecycle.uids(), ...(await this.#files.uids())]) {
-      if (!known.has(uid)) this.#workers.gone(uid);
-    }
+    for (const uid of uids) if (!known.has(uid) && this.#wouldKnow(uid)) this.#workers.gone(uid);
   }
 
   #changedInRuntime(uid: string): void {
     if (this.#workers.has(uid)) this.#workers.wake(uid);
     // Once the informer has synced, a pod without a worker is unknown to the API server, so clean it up.
-    else if (this.#synced) this.#workers.gone(uid);
+    else if (this.#wouldKnow(uid)) this.#workers.gone(uid);
   }
 
   async #checkHealth(): Promise<void> {

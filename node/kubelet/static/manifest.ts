@@ -42,9 +42,11 @@ function podIn(text: string): Pod {
   return object;
 }
 
+/** A UID from the API server contains dashes. */
+export const isStaticUid = (uid = ''): boolean => !uid.includes('-');
+/** The annotation alone proves nothing, because any pod's author can set it. */
 export const isStatic = ({ metadata }: Pod): boolean =>
-  // any pod's author can set the annotation, but a UID from the API server contains dashes
-  metadata?.annotations?.[sourceAnnotation] === 'file' && !metadata.uid?.includes('-');
+  metadata?.annotations?.[sourceAnnotation] === 'file' && isStaticUid(metadata.uid);
 
 /** True for a mirror pod: the API object that represents a static pod. */
 export const isMirror = ({ metadata }: Pod): boolean => metadata?.annotations?.[mirrorAnnotation] !== undefined;

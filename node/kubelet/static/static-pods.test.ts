@@ -1,5 +1,5 @@
-import { globSync } from 'node:fs';
-import { mkdtemp, rename, rm, symlink, writeFile } from 'node:fs/promises';
+import { existsSync, globSync } from 'node:fs';
+import { mkdir, mkdtemp, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
@@ -235,7 +235,12 @@ void t.test('a static pod keeps its files and its mirror if the manifests are un
   await eventually('the pod runs', () => node.phase('web-n1') === 'Running');
   const find = (name: string) => globSync(`${node.dataDir}/pods/**/${name}`);
   await writeFile(join(find('v')[0]!, 'data'), '');
-  await node.restart(() => linkTo('link'));
+  const leftover = join(node.dataDir, 'pods', crypto.randomUUID());
+  await node.restart(async () => {
+    await linkTo('link');
+    await mkdir(leftover);
+  });
+  await eventually('the folder of a deleted pod is removed', () => !existsSync(leftover));
   await sleep(1000);
   t.equal(node.phase('web-n1'), 'Running');
   t.equal(find('v/data').length, 1);

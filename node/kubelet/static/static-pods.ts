@@ -68,7 +68,12 @@ export class StaticPods {
     if (this.#isRecheckPending) void this.#rounds.now();
   }
 
-  /** Resolves when the path has been readable once. Until then, any unknown pod may be a static pod. */
+  /** True if the path has been readable once. Until then, there may be static pods that we do not know. */
+  get isListed(): boolean {
+    return this.#isListed;
+  }
+
+  /** Resolves when `isListed` becomes true. */
   listed(): Promise<void> {
     return this.#firstList.promise;
   }
