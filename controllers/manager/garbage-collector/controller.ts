@@ -58,10 +58,9 @@ class GarbageCollector {
   readonly #recorder: EventRecorder;
   /** the owners that have triggered a discovery */
   readonly #soughtOwners = new WeakSet<GraphNode>();
-  /** for each owner that orphans its dependents, the number of the first discovery that starts after we saw that */
-  readonly #orphansAfter = new WeakMap<GraphNode, number>();
-  #lastStarted = 0;
-  #lastCompleted = 0;
+  /** the owners that wait for the next discovery before they orphan their dependents */
+  readonly #waiting = new Set<GraphNode>();
+  readonly #mayOrphan = new WeakSet<GraphNode>();
   #discoveredMs = -Infinity;
   #startedMs: number | undefined;
 
@@ -95,9 +94,13 @@ class GarbageCollector {
     // Warn only about monitors that were unsynced before this discovery, because new ones have had no time to list.
     const earlier = new Set(this.#monitors.unsynced());
     this.#startedMs ??= this.#context.clock.monotonicMs();
-    this.#lastStarted++;
+    const waiting = [...this.#waiting];
+    this.#waiting.clear();
     await this.#monitors.refresh(signal);
-    this.#lastCompleted = this.#lastStarted;
+    for (const node of waiting) {
+      this.#mayOrphan.add(node);
+      this.#orphan.enqueue(node.uid);
+    }
     this.#discoveredMs = this.#context.clock.monotonicMs();
     const unsynced = this.#monitors.unsynced().filter((id) => earlier.has(id));
     if (unsynced.length > 0)
@@ -227,8 +230,11 @@ class GarbageCollector {
     const node = this.#graph.get(uid);
     if (!node?.ref) return;
     // A dependent of a kind that is newer than our last discovery would keep its reference, and be deleted later.
-    if (!this.#orphansAfter.has(node)) this.#discovery.runSoon();
-    if (this.#lastCompleted < this.#orphansAfter.getOrInsert(node, this.#lastStarted + 1)) return retryUnsynced;
+    if (!this.#mayOrphan.has(node)) {
+      this.#waiting.add(node);
+      this.#discovery.runSoon();
+      return { requeueAfterMs: discoveryPauseMs }; // the discovery may fail
+    }
     const live = await this.#read(node.ref, node.identity.namespace, node.identity.name);
     if (live?.uid !== uid) return;
     for (const dependent of this.#graph.dependentsOf(node)) {

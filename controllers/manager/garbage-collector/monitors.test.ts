@@ -3,6 +3,7 @@ import type { OwnerReference } from '../../../api/types/meta-v1.ts';
 import { createKubeClient } from '../../../client/kube-client.ts';
 import { apiVersionOf, secrets } from '../../../client/resources.ts';
 import { FakeApiServer } from '../../../client/testing/fake-api-server.ts';
+import { FakeStatus } from '../../../client/testing/fake-store.ts';
 import type { ResourceRef } from '../../../client/types.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { startControllerManager } from '../controller-manager.ts';
@@ -74,4 +75,13 @@ void t.test('orphaning also frees a dependent whose kind is newer than the last 
   store.delete(secrets, 'default', 'owner', { propagationPolicy: 'Orphan' });
   await deleted('owner');
   t.equal(store.get(gadgets, 'default', 'gadget').metadata?.ownerReferences, undefined);
+});
+
+void t.test('orphaning goes on after a failed discovery', async (t) => {
+  const { server, store, deleted } = await widgetCluster(t, 3_600_000);
+  let failures = 0;
+  server.intercept = (_, path) =>
+    path === '/apis' && failures++ === 0 ? new FakeStatus(500, 'InternalError', 'not now') : undefined;
+  store.delete(secrets, 'default', 'top', { propagationPolicy: 'Orphan' });
+  await t.resolves(deleted('top'));
 });
