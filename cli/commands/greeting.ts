@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../base/message-of.ts';
 import { shownUrl } from '../../base/http/shown-url.ts';
@@ -16,6 +16,7 @@ import {
 } from '../../cluster/cluster.ts';
 import { type ClusterConfig, type Layout, hasOwnStore, parseClusterConfig } from '../../cluster/files.ts';
 import { colors as pc } from '../colors.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
 import { kubeconfigLine } from './kubeconfig-line.ts';
 
 /** Returns `npx kuorum` if we run from a checkout or through npx, where `kuorum` is not in PATH; else `kuorum`. */
@@ -63,8 +64,10 @@ export function greeting(layout: Layout, ms: number, isBalancerNew: boolean): st
     return pc.yellow(
       `Started, but ${awaitedText(awaited)}. The cluster becomes ready by itself when those machines are back. If their addresses have changed, run \`kuorum machine find ADDRESS\``,
     );
+  // without KUBECONFIG, a command does not find a cluster in a named folder
+  const at = layout.kubeconfig.includes(delimiter) ? ` --data-dir ${shellQuote(layout.dataDir)}` : '';
   const services = layout.nodes.length === 0 ? undefined : serviceUrlOf(layout);
-  const command = (text: string, why: string): string => `  ${pc.cyan(text.padEnd(58))}${pc.dim(why)}`.trimEnd();
+  const command = (text: string, why: string): string => `  ${pc.cyan(`${text}  `.padEnd(58))}${pc.dim(why)}`.trimEnd();
   return [
     '',
     `${pc.green('Ready')} in ${(ms / 1000).toFixed(1)} s. kubeconfig: ${pc.bold(layout.kubeconfig)}`,
@@ -75,8 +78,8 @@ export function greeting(layout: Layout, ms: number, isBalancerNew: boolean): st
     command('kubectl get nodes', 'the nodes'),
     command('kubectl create deployment web --image=nginx --replicas=3', 'some pods'),
     layout.replicas.length > 1 && votersOf(layout).length > 2 && hasOwnStore(layout.config)
-      ? command(`${kuorum} kill leader && ${kuorum} status`, 'nothing is lost')
-      : command(`${kuorum} status`, 'the components'),
+      ? command(`${kuorum} kill leader${at} && ${kuorum} status${at}`, 'nothing is lost')
+      : command(`${kuorum} status${at}`, 'the components'),
     '',
     ...nodeNotes(layout.nodes.map((node) => ({ name: node.name, note: runtimeNoteOf(node) }))).flatMap((line) => [
       pc.yellow(line),

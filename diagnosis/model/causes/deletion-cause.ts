@@ -6,6 +6,9 @@ import { bad, guess, suspicion, warning, type Cause } from './cause.ts';
 import { msSince, nameOf, namespaceOf, abbreviatedList, type ClusterView } from './cluster-view.ts';
 import { nodeDownCause } from './pod-causes.ts';
 
+const unlistedKind =
+  'The deletion also waits while any kind cannot be listed, for example because its conversion webhook is gone.';
+
 /** A deletion is not reported until it has taken this long. For a pod, this time starts after its grace period. */
 export const deletionMsMax = 10_000;
 /**
@@ -57,8 +60,16 @@ function finalizerCause(object: AnyObject, finalizers: readonly string[], cluste
     return warning(
       'waits for the deletion of the objects that it owns',
       'It was deleted in the foreground.',
-      'Look at those objects.',
+      `Look at those objects. ${unlistedKind}`,
       { ...more, follows: [] },
+    );
+  // never advise removing this finalizer, because the objects that the user wants to keep would be deleted
+  if (finalizers.includes('orphan'))
+    return warning(
+      'waits until the objects that it owns are released',
+      'It was deleted with `--cascade=orphan`.',
+      `Wait. ${unlistedKind}`,
+      more,
     );
   const instances = finalizers.includes(cleanupFinalizer) ? cluster.links(nameOf(object), '') : [];
   if (instances.length > 0)
