@@ -123,7 +123,7 @@ void t.test('the route to a Service is added at the next write if `ip` fails or 
   const services = [{ spec: { clusterIP: '10.96.0.7', ports: [{ port: 80 }] } }];
   const write = (): Promise<void> => forwarder.write([], { services, slicesOf: () => [], view: {} } as never);
   process.env['PATH'] = `${folder}:${'/:'.repeat(1_000_000)}`;
-  await t.rejects(write(), { code: 'E2BIG' });
+  await t.rejects(write(), /E2BIG/);
   process.env['PATH'] = folder;
   await t.rejects(write(), new Error('ip: no memory'));
   rmSync(join(folder, 'fails'));
