@@ -241,7 +241,8 @@ void t.test('output is neither lost nor repeated if the runtime restarts while t
 
 void t.test('an exit code is saved even if the disk fills up after the start', { skip: mountMissing() }, async (t) => {
   const { folder, fill } = smallDisk(t);
-  const command = ['sh', '-c', 'echo $$ >pid; until [ -e filler ]; do sleep 0.05; done; sleep 0.2; exit 7'];
+  // the PID gets its block before `start` returns, so that nothing else writes while the disk is being filled
+  const command = ['sh', '-c', 'echo $$ >p; mv p pid; until [ -e filler ]; do sleep 0.05; done; sleep 0.2; exit 7'];
   const log = new ContainerLog('', systemClock);
   const started = await SupervisedProcess.start({ folder, command, log, onLogError: () => {} } as never);
   fill();
