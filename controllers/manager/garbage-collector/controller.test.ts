@@ -48,23 +48,27 @@ void t.test('a wrong reference from a cluster-scoped object does not block other
   test.ok(store.find(clusterRoles, '', 'role'));
 });
 
-void t.test('a failing list request blocks foreground deletion, and delays other deletions by 30 s', async (test) => {
+void t.test('a failing list request blocks orphaning, and delays other deletions by 30 s', async (test) => {
   let aheadMs = 0;
   const clock = { ...systemClock, monotonicMs: () => systemClock.monotonicMs() + aheadMs };
   const { server, store, create } = await startCluster(test, { ...options, clock });
   server.intercept = refuseList;
-  create(secrets, { metadata: { name: 'foreground' } });
-  store.delete(secrets, 'default', 'foreground', { propagationPolicy: 'Foreground' });
+  for (const propagationPolicy of ['Foreground', 'Orphan']) {
+    const name = propagationPolicy.toLowerCase();
+    create(secrets, { metadata: { name } });
+    store.delete(secrets, 'default', name, { propagationPolicy });
+  }
+  const left = () => store.list(secrets, 'default').map(({ metadata }) => metadata?.name);
   create(secrets, owned('lost'));
   await eventually('a list is requested', () => server.requests.some((line) => line.includes(`${list}?`)));
   await sleep(300);
-  test.ok(store.find(secrets, 'default', 'lost'), 'the Secret "lost" is not deleted yet');
+  test.equal(left().length, 3, 'nothing is deleted yet');
   aheadMs = 30_000;
-  await eventually('the Secret "lost" is deleted', () => !store.find(secrets, 'default', 'lost'));
+  await eventually('two Secrets are deleted', () => left().length === 1);
   await sleep(300);
-  test.ok(store.find(secrets, 'default', 'foreground'), 'the owner stays, as unlisted objects may depend on it');
+  test.strictSame(left(), ['orphan'], 'this owner stays, as unlisted objects may depend on it');
   server.intercept = () => undefined;
-  await eventually('the owner is deleted', () => !store.find(secrets, 'default', 'foreground'));
+  await eventually('the owner is deleted', () => left().length === 0);
 });
 
 void t.test('an unknown owner kind triggers discovery at once, and the new kind causes no warning', async (test) => {

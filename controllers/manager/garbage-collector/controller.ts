@@ -12,15 +12,10 @@ import { keyReconciler, type Reconciler } from '../key-reconciler.ts';
 import { periodicController, type PeriodicController } from '../periodic.ts';
 import { OwnerGraph, foregroundFinalizer, orphanFinalizer } from './graph.ts';
 import type { Effects, GraphNode, Misplaced } from './graph.ts';
-import { Monitors } from './monitors.ts';
+import { Monitors, syncMsMax } from './monitors.ts';
 import { ownerState, planItem, type ClassifiedOwner } from './plan.ts';
 
 const workers = 10;
-/**
- * The longest time that deletions wait for the informers of all kinds to sync, as in kube-controller-manager. The wait
- * needs a limit, because some informers may never sync.
- */
-const syncMsMax = 30_000;
 const retryUnsynced = { requeueAfterMs: 200 };
 /**
  * Requeues an owner that exists but has not appeared in its watch yet.
@@ -104,10 +99,7 @@ class GarbageCollector {
     this.#discoveredMs = this.#context.clock.monotonicMs();
     const unsynced = this.#monitors.unsynced().filter((id) => earlier.has(id));
     if (unsynced.length > 0)
-      this.#context.log.warn(
-        { unsynced },
-        'foreground deletion and orphaning are waiting, because some resources cannot be listed',
-      );
+      this.#context.log.warn({ unsynced }, 'orphaning waits, because some resources cannot be listed');
   }
 
   async #whenSynced(action: Action, waitMsMax = Infinity): ReturnType<Action> {
@@ -146,9 +138,9 @@ class GarbageCollector {
     const node = this.#graph.get(uid);
     if (!node) return;
     if (node.isBeingDeleted && !node.isDeletingDependents) return;
-    // Foreground deletion must wait until all informers have synced, because a dependent can be of any kind.
-    const { isSynced } = this.#monitors;
-    if (node.isDeletingDependents && !isSynced) return retryUnsynced;
+    // Foreground deletion also waits for the informers of new kinds, because a dependent can be of any kind.
+    const { isSettled } = this.#monitors;
+    if (node.isDeletingDependents && !isSettled) return retryUnsynced;
     const isVirtual = node.ref === undefined;
     const ref = node.ref ?? this.#resolve(node.identity, node);
     const live = await this.#read(ref, node.identity.namespace, node.identity.name);
@@ -161,9 +153,9 @@ class GarbageCollector {
     }
     if (!node.ref) return retryUnseen;
     if (node.isDeletingDependents) {
-      // `isSynced` is false here only if the foreground deletion began during the read above. In that case the watch
+      // `isSettled` is false here only if the foreground deletion began during the read above. In that case the watch
       // event for the deletion has already requeued the object.
-      if (isSynced) await this.#deleteDependentsFirst(node, ref, live);
+      if (isSettled) await this.#deleteDependentsFirst(node, ref, live);
       return;
     }
     if (live.deletionTimestamp) return; // a user has deleted it meanwhile, perhaps with another policy

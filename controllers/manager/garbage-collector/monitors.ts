@@ -10,6 +10,11 @@ import type { ControllerContext } from '../controller-context.ts';
 /** Events are not watched, as in kube-controller-manager: they are numerous, short-lived and have no owners. */
 const ignored = new Set(['events.v1.', 'events.v1.events.k8s.io']);
 const neededVerbs = ['delete', 'list', 'watch'];
+/**
+ * The longest time that deletions wait for the first list of a kind, as in kube-controller-manager. The wait needs a
+ * limit, because some lists never succeed.
+ */
+export const syncMsMax = 30_000;
 
 export interface MonitorHandlers extends InformerHandlers<KubeObject> {
   /** called when the resource is no longer served in this version, so that no more events come */
@@ -18,6 +23,7 @@ export interface MonitorHandlers extends InformerHandlers<KubeObject> {
 
 interface Monitor {
   readonly informer: Informer<KubeObject>;
+  readonly startedMs: number;
   isSynced: boolean;
   /** stops the informer; undefined if the informer is shared with other controllers */
   stop?(): Promise<void>;
@@ -50,6 +56,13 @@ export class Monitors {
   /** True once every monitor has completed its initial list. Before that, we may not know all dependents. */
   get isSynced(): boolean {
     return this.#monitors.size > 0 && [...this.#monitors.values()].every((monitor) => monitor.isSynced);
+  }
+
+  /** Like `isSynced`, but ignores a monitor whose initial list has not arrived within `syncMsMax`. */
+  get isSettled(): boolean {
+    const overdueMs = this.#context.clock.monotonicMs() - syncMsMax;
+    const monitors = [...this.#monitors.values()];
+    return monitors.length > 0 && monitors.every(({ isSynced, startedMs }) => isSynced || startedMs <= overdueMs);
   }
 
   unsynced(): string[] {
@@ -89,7 +102,10 @@ export class Monitors {
   }
 
   #start(id: string, ref: ResourceRef): void {
-    const monitor = this.#context.informers.has(ref) ? this.#shared(ref) : this.#own(ref);
+    const { informers, clock } = this.#context;
+    // If another controller already watches these objects, share its informer.
+    const source = informers.has(ref) ? { informer: informers.informer<KubeObject>(ref) } : this.#own(ref);
+    const monitor = { ...source, startedMs: clock.monotonicMs(), isSynced: false };
     this.#monitors.set(id, monitor);
     void this.#noteSynced(id, monitor);
     monitor.informer.addHandlers(this.#handlersOf(ref));
@@ -107,12 +123,7 @@ export class Monitors {
     }
   }
 
-  /** Another controller already watches these objects, so share its informer. */
-  #shared(ref: ResourceRef): Monitor {
-    return { informer: this.#context.informers.informer<KubeObject>(ref), isSynced: false };
-  }
-
-  #own(ref: ResourceRef): Monitor {
+  #own(ref: ResourceRef): Pick<Monitor, 'informer' | 'stop'> {
     const { clock, random, log } = this.#context;
     const resource = this.#client.resource<KubeObject>(ref, { metadataOnly: true });
     const informer = new ResourceInformer<KubeObject>(
@@ -121,7 +132,7 @@ export class Monitors {
       { clock, random, log },
     );
     informer.start();
-    return { informer, isSynced: false, stop: () => informer.stop() };
+    return { informer, stop: () => informer.stop() };
   }
 }
 
