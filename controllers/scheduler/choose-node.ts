@@ -42,6 +42,18 @@ export function feasibleNodesToFind(nodes: number, percentage = 0): number {
   return Math.max(sampledMin, Math.floor((nodes * percent) / 100));
 }
 
+const gcd = (a: number, b: number): number => (b === 0 ? a : gcd(b, a % b));
+
+/**
+ * Returns the step for a walk through a list of nodes. Neighbours in the list often share a zone or a pool, so a sample
+ * must not be one stretch of it. Steps in the golden ratio spread evenly, and a coprime step reaches every node.
+ */
+function strideFor(nodes: number): number {
+  let stride = Math.round(nodes * 0.618);
+  while (gcd(stride, nodes) > 1) stride++;
+  return stride;
+}
+
 /** `0/3 nodes are available: 1 Insufficient cpu, 2 node(s) were unschedulable.` */
 export function unavailableMessage(nodes: number, reasons: ReadonlyMap<string, number>): string {
   if (nodes === 0) return 'no nodes available to schedule pods';
@@ -74,11 +86,12 @@ export function feasibleNodes(pod: PodInfo, view: ClusterView, options: ChooseOp
   if (nominated && filter.refusal(nominated) === undefined)
     return { nodes: [nominated], reasons: new Map(), plugins: new Set() };
   const enough = feasibleNodesToFind(candidates.length, options.percentageOfNodesToScore);
+  const stride = enough < candidates.length ? strideFor(candidates.length) : 1;
   const nodes: NodeInfo[] = [];
   const reasons = new Map<string, number>();
   const plugins = new Set<string>(only?.plugins);
   for (let i = 0; i < candidates.length && nodes.length < enough; i++) {
-    const node = candidates[((options.startAt ?? 0) + i) % candidates.length] as NodeInfo;
+    const node = candidates[((options.startAt ?? 0) + i * stride) % candidates.length] as NodeInfo;
     const refusal = filter.refusal(node);
     if (refusal === undefined) {
       nodes.push(node);
