@@ -12,7 +12,7 @@ import type { CSINode, StorageClass } from '../../api/types/storage-v1.ts';
 import * as refs from '../../client/resources.ts';
 import { seededRandom } from '../../base/random.ts';
 import { bindCompleted } from '../../api/volumes/binding.ts';
-import { chooseNode, feasibleNodesToFind } from './choose-node.ts';
+import { chooseNode } from './choose-node.ts';
 import { ClusterCache } from './cache/cluster-cache.ts';
 import { podInfoOf } from './cache/pod-info.ts';
 import { StoredObjects } from './testing/stored-objects.ts';
@@ -275,11 +275,11 @@ void t.test('an assumed pod uses its node’s resources until the cache forgets 
   t.end();
 });
 
-void t.test('feasibleNodesToFind is a share of the nodes in large clusters', (t) => {
-  t.strictSame(
-    [3, 100, 1000, 5000].map((nodes) => feasibleNodesToFind(nodes)),
-    [3, 100, 420, 500],
-  );
+void t.test('a node that has the image of an image volume is preferred', (t) => {
+  const holder = node('holder');
+  holder.status!.images = [{ names: ['model:1'], sizeBytes: 2 ** 30 }];
+  const wanted = pod({ spec: { volumes: [{ name: 'v', image: { reference: 'model:1' } }] } });
+  t.equal(outcomesOf(cacheOf([node('other'), holder], []), wanted), 'holder');
   t.end();
 });
 

@@ -3,7 +3,7 @@ import type { Pod } from '../../../api/types/core-v1.ts';
 import { scoreMax, type NodeInfo, type ScorePlugin } from '../framework.ts';
 
 const bytesMin = 23 * 1024 * 1024;
-const bytesMaxPerContainer = 1000 * 1024 * 1024;
+const bytesMaxPerImage = 1000 * 1024 * 1024;
 
 interface State {
   readonly images: readonly string[];
@@ -16,7 +16,10 @@ const tagged = (image: string): string => (image.lastIndexOf(':') > image.lastIn
 const sizeOn = ({ node }: NodeInfo, image: string): number | undefined =>
   node.status?.images?.find(({ names }) => names?.includes(image))?.sizeBytes;
 
-const imagesOf = ({ spec }: Pod): string[] => mainAndInit(spec).map(({ image }) => tagged(image ?? ''));
+const imagesOf = ({ spec }: Pod): string[] => [
+  ...mainAndInit(spec).map(({ image }) => tagged(image ?? '')),
+  ...(spec?.volumes ?? []).flatMap(({ image }) => (image ? tagged(image.reference ?? '') : [])),
+];
 
 /** Prefers nodes that have the pod's images. Rare images count less, so that their few nodes do not get all pods. */
 export const imageLocality: ScorePlugin<State> = {
@@ -34,7 +37,7 @@ export const imageLocality: ScorePlugin<State> = {
       (bytes, image) => bytes + (sizeOn(node, image) ?? 0) * ((holders.get(image) ?? 0) / nodes.length),
       0,
     );
-    const bytesMax = bytesMaxPerContainer * images.length;
+    const bytesMax = bytesMaxPerImage * images.length;
     const bounded = Math.min(Math.max(sum, bytesMin), bytesMax);
     return Math.floor((scoreMax * (bounded - bytesMin)) / (bytesMax - bytesMin));
   },
