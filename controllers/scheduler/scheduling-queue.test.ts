@@ -36,6 +36,23 @@ void t.test('pop takes the highest priority first, then the oldest', (t) => {
   t.end();
 });
 
+void t.test('pods whose attempts are slow and fail do not starve a newer pod', (t) => {
+  for (const fail of ['retry', 'unschedulable']) {
+    const queue = new SchedulingQueue();
+    for (const name of ['a', 'b', 'c', 'd', 'new']) queue.set(pod(name), name.length);
+    const tried = [];
+    for (let nowMs = 5000; tried.length < 5; nowMs += 5000) {
+      const name = popped(queue, nowMs)!;
+      tried.push(name);
+      if (fail === 'retry') queue.retry(name, nowMs);
+      else queue.unschedulable(name, () => true, nowMs);
+      queue.changed({ change: 'node-removed' }, nowMs);
+    }
+    t.strictSame(tried, ['a', 'b', 'c', 'd', 'new'], fail);
+  }
+  t.end();
+});
+
 void t.test('a gated pod waits until its gates are gone', (t) => {
   const queue = new SchedulingQueue();
   queue.set(pod('a', { schedulingGates: [{ name: 'g' }] }), 0);

@@ -35,7 +35,8 @@ export interface RequeueOptions {
 interface Entry {
   object: Waiting;
   readonly uid: string;
-  readonly addedMs: number;
+  /** when it was added, or its last attempt failed. So pods that keep failing cannot starve newer ones */
+  queuedMs: number;
   attempts: number;
   place: 'active' | 'backoff' | 'unschedulable' | 'in-flight' | 'gone';
   /** in `unschedulable`: when its last attempt failed; in `backoff`: when its backoff ends */
@@ -57,7 +58,7 @@ const priorityOf = ({ entry }: Ticket): number => entry.object.spec?.priority ??
 /**
  * Pods and PodGroups that wait for nodes, each in one of these sub-queues:
  *
- *     active         tried next: highest priority first, then oldest
+ *     active         tried next: highest priority first, then the longest wait
  *     backoff        failed; tried again after 1 s, 2 s, 4 s … 10 s
  *     unschedulable  fits on no node; waits for a change that may help, or for five minutes
  *
@@ -69,7 +70,7 @@ export class SchedulingQueue {
     const x = priorityOf(a);
     const y = priorityOf(b);
     return x === y
-      ? a.entry.addedMs < b.entry.addedMs || (a.entry.addedMs === b.entry.addedMs && a.ticket < b.ticket)
+      ? a.entry.queuedMs < b.entry.queuedMs || (a.entry.queuedMs === b.entry.queuedMs && a.ticket < b.ticket)
       : x > y;
   });
   readonly #backoff = new Heap<Ticket>((a, b) => a.entry.atMs < b.entry.atMs);
@@ -94,7 +95,7 @@ export class SchedulingQueue {
       const entry: Entry = {
         object,
         uid,
-        addedMs: nowMs,
+        queuedMs: nowMs,
         attempts: hasFailed ? 1 : 0,
         place: 'active',
         atMs: hasFailed ? nowMs : 0,
@@ -147,6 +148,7 @@ export class SchedulingQueue {
     this.#missed.delete(uid);
     entry.place = 'unschedulable';
     entry.atMs = nowMs;
+    entry.queuedMs = nowMs;
     entry.wakenBy = wakenBy;
     if (entry.hasNews || missed.length > missedEventsMax || missed.some(wakenBy)) this.#wake(entry, nowMs);
   }
@@ -157,6 +159,7 @@ export class SchedulingQueue {
     if (entry?.place !== 'in-flight') return;
     this.#missed.delete(uid);
     entry.atMs = nowMs;
+    entry.queuedMs = nowMs;
     this.#wake(entry, nowMs);
   }
 
