@@ -1,16 +1,14 @@
 import { getOwn } from '../../../api/meta/clone.ts';
 import { millisOf, parseQuantity } from '../../../api/meta/quantity.ts';
 import { mainAndSidecars } from '../../../api/pods/containers.ts';
-import { aggregateResources } from '../../../api/pods/pod-quantities.ts';
+import { podQuantities } from '../../../api/pods/pod-quantities.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 
 /** Returns the whole pod's request for the resource, if the pod sets `spec.resources.requests`; otherwise undefined. */
-function ofWholePod({ spec, metadata }: Pod, resource: string): bigint | undefined {
-  const requests = spec?.resources?.requests;
-  if (spec === undefined || requests === undefined || Object.keys(requests).length === 0) return undefined;
-  const own = getOwn(requests, resource);
-  const amount = own === undefined ? aggregateResources(spec, 'requests').get(resource) : parseQuantity(own);
-  if (amount === undefined) throw new Error(`missing pod-level request for ${resource} in Pod ${metadata?.name}`);
+function ofWholePod(pod: Pod, resource: string): bigint | undefined {
+  if (Object.keys(pod.spec?.resources?.requests ?? {}).length === 0) return undefined;
+  const amount = podQuantities(pod, 'requests', { overhead: true }).get(resource);
+  if (amount === undefined) throw new Error(`missing pod-level request for ${resource} in Pod ${pod.metadata?.name}`);
   return millisOf(amount);
 }
 
