@@ -146,15 +146,16 @@ export class OwnedPods<O extends KubeObject> implements Source {
     return Math.max(sizeMs, this.#options.delayMs ?? 0);
   }
 
-  /**
-   * False while the cache does not show our last creations and deletions. A sync now would repeat them.
-   * Also false for a while after a node has refused a pod. In both cases the owner is enqueued again.
-   */
+  /** False while the cache does not show our last creations and deletions. A sync now would repeat them. */
+  isCurrent(owner: O): boolean {
+    return this.#expectations.satisfied(keyOf(owner));
+  }
+
+  /** Like `isCurrent`, but also false for a while after a node has refused a pod. The owner is then enqueued again. */
   mayManage(owner: O): boolean {
-    const key = keyOf(owner);
     const pauseMs = untilRetryMs(this.#pauseOf(owner), elapsedMs(this.#context.clock));
-    if (pauseMs > 0) this.#enqueue(key, pauseMs);
-    return pauseMs <= 0 && this.#expectations.satisfied(key);
+    if (pauseMs > 0) this.#enqueue(keyOf(owner), pauseMs);
+    return pauseMs <= 0 && this.isCurrent(owner);
   }
 
   /** True if this controller has deleted the pod, but the cache does not show that yet. */

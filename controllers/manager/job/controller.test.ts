@@ -1,5 +1,6 @@
 import t from 'tap';
 import type { Test } from 'tap';
+import { sleep } from '../../../base/clock.ts';
 import type { Job, JobSpec } from '../../../api/types/batch-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { events, jobs, pods } from '../../../client/resources.ts';
@@ -92,4 +93,18 @@ void t.test('pods of another Job controller keep their finalizer', async (test) 
   add('orphan', []);
   await eventually('the orphan is gone', () => list(pods).every(({ metadata }) => metadata?.name !== 'orphan'));
   test.equal(tracked(), 2);
+});
+
+void t.test('a Job that meets its success policy just after a node has refused a pod is complete', async (test) => {
+  const successPolicy = { rules: [{ succeededIndexes: '0' }] };
+  const spec = { completionMode: 'Indexed', parallelism: 10, completions: 10, successPolicy };
+  const { list, patch, end, condition } = await start(test, spec);
+  await eventually('ten pods exist', () => list(pods).length === 10);
+  const podAt = (index: number) => list(pods).find(({ metadata }) => metadata?.name?.startsWith(`j-${index}-`))!;
+  await sleep(500);
+  patch(pods, podAt(9).metadata!.name!, { status: { phase: 'Failed', reason: 'OutOfcpu' } });
+  await sleep(400); // the next sync falls into the pause after the refusal
+  end(podAt(0), 'Succeeded');
+  await eventually('the Job ends', () => condition('Complete') ?? condition('Failed'));
+  test.equal(condition('Complete')?.reason, 'SuccessPolicy');
 });

@@ -101,6 +101,7 @@ class JobRuns {
     // create replacements for them.
     if (this.#written.isStale(job)) return undefined;
     const mayManage = this.owned.mayManage(job);
+    const isCurrent = this.owned.isCurrent(job);
     const claimed = await this.owned.claim(job);
     const released = new Set(
       claimed
@@ -110,7 +111,8 @@ class JobRuns {
     this.#released.set(key, released);
     const backoff = this.#backoffs.get(key) ?? noBackoff;
     const view = observeJob({ job, pods: claimed, released, backoff, nowMs: this.#clock.nowMs(), correct });
-    const managed = await this.#manage(view, mayManage);
+    const verdict = verdictOf(view);
+    const managed = await (verdict ? this.#stopPods(view, verdict, isCurrent) : this.#manage(view, mayManage));
     await this.#account(view, managed);
     if (managed.error !== undefined) throw managed.error;
     const deadlineMs = managed.verdict ? undefined : untilDeadlineMs(job, this.#clock.nowMs(), correct);
@@ -120,8 +122,6 @@ class JobRuns {
 
   async #manage(view: JobView, mayManage: boolean): Promise<Managed> {
     const { job } = view;
-    const verdict = verdictOf(view);
-    if (verdict) return this.#stopPods(view, verdict, mayManage);
     if (!mayManage || job.metadata?.deletionTimestamp) {
       const counts = countsOf(view);
       return { counts, verdict: isComplete(view, counts.active) ? completed : undefined };
@@ -135,9 +135,9 @@ class JobRuns {
   }
 
   /** Deletes the active pods of a Job whose outcome is decided. Their finalizer keeps them until they are counted. */
-  async #stopPods(view: JobView, verdict: Verdict, mayManage: boolean): Promise<Managed> {
+  async #stopPods(view: JobView, verdict: Verdict, isCurrent: boolean): Promise<Managed> {
     const { deleted, error } = await this.owned.delete(view.job, view.active);
-    const isSure = mayManage && deleted.length === view.active.length;
+    const isSure = isCurrent && deleted.length === view.active.length;
     return { counts: without(countsOf(view), deleted), verdict: isSure ? verdict : undefined, error };
   }
 
