@@ -74,10 +74,7 @@ export function createServices(foundation: ServiceDependencies): EndpointService
     ...(options.watchSecondsMin !== undefined && { watchSecondsMin: options.watchSecondsMin }),
     features: featuresOf(options),
     ...(options.eventTtlSeconds !== undefined && { eventTtlSeconds: options.eventTtlSeconds }),
-    ...(options.serviceAccounts?.signingKey !== undefined &&
-      tokens && {
-        mintToken: (request, namespace, account, warn) => tokens.mint(request, namespace, account, warn),
-      }),
+    ...(options.serviceAccounts?.signingKey !== undefined && tokens && { tokenIssuer: tokens }),
     allocators: {
       serviceAddresses: new ServiceAddresses({
         client,

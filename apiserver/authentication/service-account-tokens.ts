@@ -55,7 +55,7 @@ export interface ServiceAccountTokenOptions extends ServiceAccountKeys {
 }
 
 const defaultIssuer = 'https://kubernetes.default.svc.cluster.local';
-const defaultSeconds = 3600;
+export const defaultSeconds = 3600;
 
 /**
  * The lifetime that the ServiceAccount admission plugin sets for pod tokens. The seven extra seconds distinguish these

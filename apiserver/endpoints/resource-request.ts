@@ -1,9 +1,9 @@
 import type { Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
+import type { ServiceAccountTokens } from '../authentication/service-account-tokens.ts';
 import type { Egress } from '../egress/egress.ts';
 import type { KubeletConnections } from '../kubelet/kubelet-connections.ts';
 import type { UsageSelection } from '../../api/pods/usage-ranges.ts';
-import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { Printer } from '../printers/printer.ts';
 import type { RequestContext } from '../request/request-context.ts';
 import type { ResourceVerb } from '../request/request-info.ts';
@@ -24,12 +24,7 @@ export interface EndpointServices extends ObjectServices {
   /** checks a verb other than the request's own, such as `create` for a PUT of a new object; throws 403 if denied */
   authorize(ctx: RequestContext, verb: ResourceVerb | typeof ignoreReadErrors): Promise<void>;
   /** answers a TokenRequest; absent without a signing key */
-  readonly mintToken?: (
-    request: KubeObject,
-    namespace: string,
-    account: string,
-    warn: (text: string) => void,
-  ) => Promise<KubeObject>;
+  readonly tokenIssuer?: Pick<ServiceAccountTokens, 'audiences' | 'mint'>;
   /** every outbound connection to another server goes through this */
   readonly egress: Egress;
   /** reports the past resource usage of simulated nodes; absent in tests that do not need it */

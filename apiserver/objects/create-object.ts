@@ -118,11 +118,15 @@ async function store(
   }
 }
 
-/** Runs admission for an object that a client posts to a subresource: an eviction, a binding or a token request. */
-export async function admitSubresource(write: ObjectWrite, object: KubeObject): Promise<void> {
+/**
+ * Runs admission for an object that a client posts to a subresource: an eviction, a binding or a token request.
+ * `complete` runs between the mutating and the validating phase.
+ */
+export async function admitSubresource(write: ObjectWrite, object: KubeObject, complete?: () => void): Promise<void> {
   settleNamespace(write.entry, object, write.namespace);
   const { admission } = write.services;
   const admitted = admissionRequest(write, 'CreateOptions', { operation: 'CREATE', object, old: undefined });
   await admission.mutate(admitted);
+  complete?.();
   await admission.validate(admitted);
 }

@@ -1,4 +1,5 @@
 import t from 'tap';
+import { eventually } from '../../../testing/eventually.ts';
 import type { ObjectMeta } from '../../../api/types/meta-v1.ts';
 import { startTestServer } from '../../../testing/api-server.ts';
 import { newTokenKey } from '../../../testing/certificates.ts';
@@ -24,6 +25,25 @@ void t.test('an object that is posted to a subresource must refer to the object 
   t.equal((await post(token, { uid: 'deleted' })).status, 409, 'the uid of an earlier account');
   t.equal((await post(token, { uid })).status, 201, 'the uid of the account');
   t.hasStrict((await post(token, {})).json, { metadata: { uid } }, 'the response names the uid');
+});
+
+void t.test('a policy sees the defaults of a TokenRequest', async (t) => {
+  const server = await startTestServer({ serviceAccounts: { signingKey: newTokenKey() } });
+  t.teardown(() => server.stop());
+  const post = (path: string, spec?: object) =>
+    server.admin.request('POST', path, { body: { metadata: { name: 'web' }, spec } });
+  const rule = { apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['serviceaccounts/token'] };
+  const expression =
+    "object.spec.expirationSeconds <= 3600 && object.spec.audiences != [] && object.metadata.name != ''";
+  const policies = '/apis/admissionregistration.k8s.io/v1/validatingadmissionpolic';
+  await post(`${policies}ies`, { matchConstraints: { resourceRules: [rule] }, validations: [{ expression }] });
+  await post(`${policies}ybindings`, { policyName: 'web', validationActions: ['Deny'] });
+  await post('/api/v1/namespaces/default/serviceaccounts');
+  const statusFor = async (spec: object) =>
+    (await server.admin.request('POST', '/api/v1/namespaces/default/serviceaccounts/web/token', { body: { spec } }))
+      .status;
+  await eventually('the policy applies', async () => (await statusFor({ expirationSeconds: 7200 })) === 422);
+  t.equal(await statusFor({}), 201);
 });
 
 void t.test('the namespace in a review follows the same rules as in a stored object', async (t) => {

@@ -1,4 +1,6 @@
 import { newBadRequest, StatusError } from '../../../api/meta/status.ts';
+import type { TokenRequestSpec } from '../../../api/types/authentication-v1.ts';
+import { defaultSeconds } from '../../authentication/service-account-tokens.ts';
 import { admitSubresource } from '../../objects/create-object.ts';
 import { sendAny } from '../answer.ts';
 import { negotiateOrThrow } from '../negotiation.ts';
@@ -15,7 +17,8 @@ export async function requestToken(request: ResourceRequest): Promise<void> {
   const form = { ...negotiateOrThrow(ctx), as: 'object' as const };
   const options = writeOptions(ctx, 'CreateOptions');
   const object = objectOf(ctx, tokenRequestKind, options);
-  if (services.mintToken === undefined) {
+  const { tokenIssuer } = services;
+  if (tokenIssuer === undefined) {
     const why = 'this server has no key to sign tokens with: start it with --service-account-signing-key-file';
     throw new StatusError(501, 'NotImplemented', why, { kind: 'serviceaccounts', name });
   }
@@ -23,7 +26,13 @@ export async function requestToken(request: ResourceRequest): Promise<void> {
   if (named && named !== name) {
     throw newBadRequest(`the name of the object (${named}) does not match the name on the URL (${name})`);
   }
-  await admitSubresource(writeOf(request, options.dryRun), object);
+  const specOf = (): TokenRequestSpec => (object['spec'] ??= {});
+  specOf().expirationSeconds ??= defaultSeconds;
+  await admitSubresource(writeOf(request, options.dryRun), object, () => {
+    // NodeRestriction has already run, because it must see whether the client asked for an audience
+    if (!specOf().audiences?.length) specOf().audiences = [...tokenIssuer.audiences];
+    object.metadata = { ...object.metadata, name };
+  });
   const warn = (text: string): void => ctx.reply.warn(text);
-  sendAny(ctx, 201, await services.mintToken(object, namespace, name, warn), form);
+  sendAny(ctx, 201, await tokenIssuer.mint(object, namespace, name, warn), form);
 }
