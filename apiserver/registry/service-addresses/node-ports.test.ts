@@ -25,6 +25,12 @@ void t.test('node ports are allocated as by kube-apiserver', async (t) => {
   t.strictSame(nodePortsOf(requested).slice(0, 2), [30001, 30001], 'TCP takes the node port that UDP has requested');
   const [tcp, udp, other] = nodePortsOf(await create('free'));
   t.strictSame([tcp === udp, tcp === other], [true, false], 'only equal port numbers share a node port');
+  const ports = [
+    { name: 'tcp', port: 53, nodePort: 30002 },
+    { name: 'udp', port: 54, protocol: 'UDP', nodePort: 30002 },
+  ];
+  const shared = { metadata: { name: 'shared' }, spec: { type: 'NodePort', ports } };
+  t.match((await wide.admin.request('POST', services, { body: shared })).text, /ports\[1].nodePort.*already allocated/);
 
   const labelled = { ...requested, metadata: { ...requested.metadata, labels: { a: 'b' } } };
   const kept = await narrow.admin.request('PUT', `${services}/requested`, { body: labelled });

@@ -137,7 +137,9 @@ export class NodePorts {
       if (port.nodePort < first || port.nodePort > last) {
         throw refuse(nodePortOutOfRange(index, port.nodePort, `${first}-${last}`));
       }
-      if (taken.has(port.nodePort)) throw refuse(nodePortTaken(index, port.nodePort));
+      // in a new Service, only entries with the same port number may share a node port
+      const isShared = !before && ports.find(({ nodePort }) => nodePort === port.nodePort)?.port !== port.port;
+      if (isShared || taken.has(port.nodePort)) throw refuse(nodePortTaken(index, port.nodePort));
     }
     if (!allocatesNodePorts(service)) return chosen;
     const used = new Set([...taken, ...chosen]);
