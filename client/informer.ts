@@ -169,7 +169,6 @@ export class ResourceInformer<T extends KubeObject> implements Informer<T> {
     return this.#resource.ref;
   }
 
-  /** False while the cache cannot follow the server, for example because the resource's CRD was deleted. */
   get isWatching(): boolean {
     return this.#listWatch.seen !== Infinity;
   }

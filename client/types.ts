@@ -203,6 +203,8 @@ export interface Lister<T extends KubeObject> {
 export interface Informer<T extends KubeObject> {
   readonly ref: ResourceRef;
   readonly lister: Lister<T>;
+  /** false while the cache cannot follow the server, for example because the resource's CRD was deleted */
+  readonly isWatching: boolean;
   addHandlers(handlers: InformerHandlers<T>): void;
   addIndex(name: string, valuesOf: (object: T) => string[]): void;
   start(): void;

@@ -101,7 +101,7 @@ void t.test('a deleted quota still releases usage while a finalizer keeps it', a
 void t.test('concurrent counts all wait for the first discovery', async (test) => {
   const { client } = await startCluster(test, { controllers: ['resourcequota-controller'], leaderElect: false });
   const settings = { discoveryPeriodMs: 60_000 };
-  const informer = { synced: async () => {}, addHandlers: () => {}, lister: { list: () => [] } };
+  const informer = { synced: async () => {}, addHandlers: () => {}, lister: { list: () => [] }, isWatching: true };
   const informers = { has: () => true, informer: () => informer };
   const context = { client, informers, settings, clock: systemClock };
   const counted = new CountedResources(context as unknown as ControllerContext, () => {});

@@ -45,8 +45,7 @@ export class CountedResources {
     if (watched === undefined) return undefined;
     await watched.listed;
     if (!watched.isListed) throw new Error('the initial list has not arrived yet');
-    if (watched.informer instanceof ResourceInformer && !watched.informer.isWatching)
-      throw new Error('the watch is interrupted');
+    if (!watched.informer.isWatching) throw new Error('the watch is interrupted');
     return watched.informer.lister.list(namespace);
   }
 

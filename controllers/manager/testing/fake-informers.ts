@@ -7,6 +7,7 @@ class FakeInformer implements Informer<KubeObject> {
   readonly lister = new ObjectCache<KubeObject>();
   readonly handlers: InformerHandlers<KubeObject>[] = [];
   readonly ref: ResourceRef;
+  readonly isWatching = true;
 
   constructor(ref: ResourceRef) {
     this.ref = ref;
