@@ -1,3 +1,4 @@
+import { releasePins } from '../volumes/sub-path-pins.ts';
 import { allContainers } from '../../../api/pods/containers.ts';
 import { linkedAbort } from '../../../base/abort.ts';
 import { containerFieldPath } from '../../../api/pods/pod-references.ts';
@@ -171,7 +172,9 @@ export class PodActions {
 
   /** Unmounts the volumes of a pod that has ended. Rejects if a CSI driver cannot unmount one yet. */
   async releaseVolumes(uid: string): Promise<void> {
-    await this.#options.csi?.unpublishAll(this.#options.files.podDir(uid));
+    const podDir = this.#options.files.podDir(uid);
+    await releasePins(podDir);
+    await this.#options.csi?.unpublishAll(podDir);
   }
 
   /** Removes the cgroup of an ended pod. */

@@ -35,6 +35,7 @@ function runPod(t: Test, image: string, pull: () => Promise<never>, more: object
       logDir: () => '/l',
       terminationMessages: async () => new Map(),
       removeEmptyDirs: async () => {},
+      remove: async () => {},
     },
     dns: { servers: [], domain: 'cluster.local' },
     hostIps: [],
@@ -141,7 +142,6 @@ void t.test('a static pod whose file returns during its clean-up reports to its 
   const { workers, stored } = runPod(t, 'app', longPull(t), {
     cri: { call: async () => ({ items: [] }) },
     client: { resource: () => ({ patch }) },
-    files: { terminationMessages: async () => new Map(), removeEmptyDirs: async () => {}, remove: async () => {} },
     admit: () => undefined,
   });
   workers.gone('u');

@@ -14,7 +14,6 @@ import type { KubeClient } from '../../../../client/types.ts';
 import { attachmentName, uniqueVolumeName } from '../../../../client/volume-attachment.ts';
 import { MissingSourceError } from '../../sources/missing-source.ts';
 import type { PodSources } from '../../sources/pod-sources.ts';
-import { releasePins } from '../sub-path-pins.ts';
 import { tryEach } from '../try-each.ts';
 import { applyFsGroup } from '../volume-ownership.ts';
 import { csiCall } from './csi-call.ts';
@@ -312,7 +311,6 @@ export class CsiVolumes {
   /** Unmounts all volumes of a pod. Rejects if a driver does not answer, so that the caller can retry. */
   async unpublishAll(podDir: string): Promise<void> {
     const folder = podVolumes(podDir);
-    await releasePins(podDir);
     await tryEach(await readNames(folder), async (name) => {
       const own = join(folder, name);
       const data = await readData(own);
