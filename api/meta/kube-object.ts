@@ -24,3 +24,6 @@ export const createdMs = ({ metadata }: Pick<KubeObject, 'metadata'>): number =>
 
 export const controllerOf = ({ metadata }: Pick<KubeObject, 'metadata'>): OwnerReference | undefined =>
   metadata?.ownerReferences?.find((owner) => owner.controller);
+
+export const isControlledBy = (object: Pick<KubeObject, 'metadata'>, owner: Pick<KubeObject, 'metadata'>): boolean =>
+  controllerOf(object)?.uid === owner.metadata?.uid;

@@ -1,5 +1,5 @@
 /** Finds the API objects that a pod refers to, such as Secrets and claims. Its kubelet needs read access to them. */
-import type { EnvFromSource, EnvVar, Pod, Volume } from '../types/core-v1.ts';
+import type { EnvFromSource, EnvVar, PersistentVolumeClaim, Pod, Volume } from '../types/core-v1.ts';
 import { allContainers, containerLists } from './containers.ts';
 
 export interface PodReferences {
@@ -51,6 +51,10 @@ const present = (names: readonly (string | undefined)[]): Set<string> =>
 
 /** The name of an ephemeral volume's claim. */
 export const ephemeralClaimName = (pod: Pod, volume: Volume): string => `${pod.metadata?.name ?? ''}-${volume.name}`;
+
+/** The message for an ephemeral volume whose claim the pod does not own. The pod must not use such a claim. */
+export const foreignClaimText = ({ metadata: claim }: PersistentVolumeClaim, { metadata: pod }: Pod): string =>
+  `PVC ${claim?.namespace}/${claim?.name} was not created for pod ${pod?.namespace}/${pod?.name} (pod is not owner)`;
 
 /** The name of the claim behind a volume; undefined for volumes without one. */
 export const claimNameOf = (pod: Pod, volume: Volume): string | undefined =>

@@ -15,6 +15,10 @@ export const betaStorageProvisioner = 'volume.beta.kubernetes.io/storage-provisi
 /** the legacy annotation that predates the `storageClassName` field */
 export const betaClass = 'volume.beta.kubernetes.io/storage-class';
 
+/** The finalizers that keep a claim while a pod uses it, and a volume while it is bound. */
+export const claimProtection = 'kubernetes.io/pvc-protection';
+export const volumeProtection = 'kubernetes.io/pv-protection';
+
 /** Returns the storage class; '' if there is none. */
 export const storageClassOf = ({ metadata, spec }: PersistentVolume | PersistentVolumeClaim): string =>
   metadata?.annotations?.[betaClass] ?? spec?.storageClassName ?? '';

@@ -1,3 +1,4 @@
+import { isControlledBy } from '../../api/meta/kube-object.ts';
 import { lookupTable } from '../../base/lookup-table.ts';
 import { selectorText } from '../../api/columns/cell-text.ts';
 import { escapeValue } from '../../api/meta/fields.ts';
@@ -118,7 +119,7 @@ export async function scopeOfObject(
       .resource(jobs, { metadataOnly: true })
       .list({ namespace })
       .catch(() => ({ items: [] }));
-    const known = new Map(items.map((job) => [job.metadata?.name, controllerOf(job)?.uid === object.metadata?.uid]));
+    const known = new Map(items.map((job) => [job.metadata?.name, isControlledBy(job, object)]));
     const isOwn = (job: string): boolean =>
       known.get(job) ?? (job.startsWith(`${name}-`) && /^\d+$/.test(job.slice(name.length + 1)));
     const includes = (pod: Pod): boolean => {

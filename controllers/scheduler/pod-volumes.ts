@@ -1,7 +1,8 @@
+import { isControlledBy } from '../../api/meta/kube-object.ts';
 import { getOwn } from '../../api/meta/clone.ts';
 import { matcherOfSelector, type LabelMatcher } from '../../api/meta/labels.ts';
 import { compareQuantities, parseQuantity, type Quantity } from '../../api/meta/quantity.ts';
-import { claimNamesOf, ephemeralClaimName } from '../../api/pods/pod-references.ts';
+import { foreignClaimText, claimNamesOf, ephemeralClaimName } from '../../api/pods/pod-references.ts';
 import type { Node, PersistentVolume, PersistentVolumeClaim, Pod } from '../../api/types/core-v1.ts';
 import type {
   CSIDriver,
@@ -18,7 +19,7 @@ import {
   selectedNode,
   storageClassOf,
 } from '../../api/volumes/binding.ts';
-import { controllerOf, keyOf, type Lister } from '../../client/types.ts';
+import { type Lister } from '../../client/types.ts';
 
 export interface StorageListers {
   readonly claims: Lister<PersistentVolumeClaim>;
@@ -76,8 +77,7 @@ function unusable(pod: Pod, name: string, claim: PersistentVolumeClaim | undefin
   if (claim.status?.phase === 'Lost')
     return `${what} bound to non-existent persistentvolume "${claim.spec?.volumeName}"`;
   if (claim.metadata?.deletionTimestamp) return `${what} is being deleted`;
-  if (isOwn && controllerOf(claim)?.uid !== pod.metadata?.uid)
-    return `PVC ${keyOf(claim)} was not created for pod ${keyOf(pod)} (pod is not owner)`;
+  if (isOwn && !isControlledBy(claim, pod)) return foreignClaimText(claim, pod);
   return undefined;
 }
 

@@ -1,3 +1,4 @@
+import { claimProtection, volumeProtection } from '../../../api/volumes/binding.ts';
 import { qualified } from '../../../api/meta/status.ts';
 import type { AdmissionPlugin } from '../../objects/admission-plugin.ts';
 
@@ -16,8 +17,8 @@ const protection = (name: string, finalizers: Readonly<Record<string, string>>):
 });
 
 export const storageObjectInUseProtection = protection('StorageObjectInUseProtection', {
-  persistentvolumes: 'kubernetes.io/pv-protection',
-  persistentvolumeclaims: 'kubernetes.io/pvc-protection',
+  persistentvolumes: volumeProtection,
+  persistentvolumeclaims: claimProtection,
   'volumeattributesclasses.storage.k8s.io': 'kubernetes.io/vac-protection',
 });
 

@@ -1,3 +1,4 @@
+import { isControlledBy } from '../../../api/meta/kube-object.ts';
 import { allContainerStatuses } from '../../../api/pods/containers.ts';
 import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import type {
@@ -55,7 +56,7 @@ const boundVolumeOf = (claim: PersistentVolumeClaim | undefined): string =>
 function volumeNamesOf(pod: Pod, { claimNamed }: AttachmentInput): Set<string> {
   const names = (pod.spec?.volumes ?? []).flatMap((volume) => {
     const claim = claimNamed(pod.metadata?.namespace ?? '', claimNameOf(pod, volume) ?? '');
-    return claim && (!volume.ephemeral || controllerOf(claim)?.uid === pod.metadata?.uid) ? boundVolumeOf(claim) : [];
+    return claim && (!volume.ephemeral || isControlledBy(claim, pod)) ? boundVolumeOf(claim) : [];
   });
   return new Set(names);
 }

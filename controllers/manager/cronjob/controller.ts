@@ -1,3 +1,4 @@
+import { isControlledBy } from '../../../api/meta/kube-object.ts';
 import { ownTimeZone } from '../../../api/cron/time-zone.ts';
 import type { CronJob, CronJobStatus, Job } from '../../../api/types/batch-v1.ts';
 import type { ObjectReference } from '../../../api/types/core-v1.ts';
@@ -6,7 +7,7 @@ import { ifFound, isAlreadyExists, isNotFound, messageOf } from '../../../client
 import { overwriteStatus } from '../../../client/conflicts.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { apiVersionOf, cronJobs, jobs } from '../../../client/resources.ts';
-import { controllerOf, type Lister, type ResourceClient } from '../../../client/types.ts';
+import { type Lister, type ResourceClient } from '../../../client/types.ts';
 import type { Requeue } from '../../../client/work-queue.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { isJobFinished } from '../job/view.ts';
@@ -126,7 +127,7 @@ class Schedules {
       }
       // We may have created this Job before a restart, or for an earlier scheduled time in the same minute.
       const existing = await this.#find(wanted.metadata?.name ?? '', wanted.metadata?.namespace);
-      return existing && controllerOf(existing)?.uid === cronJob.metadata?.uid ? existing : undefined;
+      return existing && isControlledBy(existing, cronJob) ? existing : undefined;
     }
   }
 

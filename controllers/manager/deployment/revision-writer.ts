@@ -1,3 +1,4 @@
+import { isControlledBy } from '../../../api/meta/kube-object.ts';
 import { conditionOf } from '../../../api/meta/conditions.ts';
 import type { Deployment, DeploymentStatus, ReplicaSet } from '../../../api/types/apps-v1.ts';
 import { semanticEqual, specEqual } from '../../../api/meta/deep-equal.ts';
@@ -6,7 +7,7 @@ import { overwriteStatus } from '../../../client/conflicts.ts';
 import { deleteByUid } from '../../../client/delete-by-uid.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { deployments } from '../../../client/resources.ts';
-import { controllerOf, type ResourceClient } from '../../../client/types.ts';
+import { type ResourceClient } from '../../../client/types.ts';
 import { WrittenVersions } from '../written-versions.ts';
 import { replicasOf } from './fenceposts.ts';
 import { newSetReplicas, planCleanup, type Resize } from './plan.ts';
@@ -141,7 +142,7 @@ export class RevisionWriter {
   async #resolveCollision(deployment: Deployment, wanted: ReplicaSet, error: unknown): Promise<ReplicaSet> {
     const { name = '', namespace } = wanted.metadata ?? {};
     const existing = await this.#sets.get(name, namespace);
-    const isOurs = controllerOf(existing)?.uid === deployment.metadata?.uid;
+    const isOurs = isControlledBy(existing, deployment);
     if (isOurs && sameTemplate(existing.spec?.template, deployment.spec?.template)) return existing;
     const collisionCount = (deployment.status?.collisionCount ?? 0) + 1;
     await this.writeStatus(deployment, { ...deployment.status, collisionCount });

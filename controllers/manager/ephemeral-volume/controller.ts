@@ -1,9 +1,10 @@
+import { isControlledBy } from '../../../api/meta/kube-object.ts';
 import { isPodActive } from '../../../api/pods/pod-phase.ts';
-import { ephemeralClaimName } from '../../../api/pods/pod-references.ts';
+import { foreignClaimText, ephemeralClaimName } from '../../../api/pods/pod-references.ts';
 import type { PersistentVolumeClaim, Pod, Volume } from '../../../api/types/core-v1.ts';
 import { isAlreadyExists, messageOf } from '../../../client/api-errors.ts';
 import { persistentVolumeClaims, pods } from '../../../client/resources.ts';
-import { controllerOf, keyOf } from '../../../client/types.ts';
+import { keyOf } from '../../../client/types.ts';
 import { controllerRef } from '../claim.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { reconciler } from '../reconciler.ts';
@@ -43,8 +44,7 @@ export function ephemeralVolumeController(context: ControllerContext): Controlle
       recorder.event(pods, pod, 'Warning', 'FailedBinding', `ephemeral volume ${volume.name}: ${text}`);
     const found = claims.get(claim.metadata?.name ?? '', pod.metadata?.namespace);
     if (found !== undefined) {
-      if (controllerOf(found)?.uid === pod.metadata?.uid) return;
-      warn(`PVC ${keyOf(found)} was not created for pod ${keyOf(pod)} (pod is not owner)`);
+      if (!isControlledBy(found, pod)) warn(foreignClaimText(found, pod));
       return;
     }
     try {

@@ -1,3 +1,4 @@
+import { claimProtection, volumeProtection } from '../../../api/volumes/binding.ts';
 import type { PersistentVolumeClaim } from '../../../api/types/core-v1.ts';
 import { persistentVolumeClaims, persistentVolumes, pods, volumeAttributesClasses } from '../../../client/resources.ts';
 import { type KubeObject, keyOf } from '../../../client/types.ts';
@@ -24,7 +25,7 @@ export function claimProtectionController(context: ControllerContext): Controlle
   const protection = protectionController(context, {
     name: 'pvcprotection',
     for: persistentVolumeClaims,
-    finalizer: 'kubernetes.io/pvc-protection',
+    finalizer: claimProtection,
     async isUsed(claim) {
       const namespace = claim.metadata?.namespace;
       if (useKeysOf(claim).some((key) => running.lister.byIndex(blockedIndex, key).length > 0)) return true;
@@ -53,7 +54,7 @@ export const volumeProtectionController = (context: ControllerContext): Controll
   protectionController(context, {
     name: 'pvprotection',
     for: persistentVolumes,
-    finalizer: 'kubernetes.io/pv-protection',
+    finalizer: volumeProtection,
     isUsed: isVolumeUsed,
     usageFields: ['/status/phase'],
   });

@@ -1,3 +1,4 @@
+import { isControlledBy } from '../../../api/meta/kube-object.ts';
 import { conditionOf } from '../../../api/meta/conditions.ts';
 import { allContainerStatuses } from '../../../api/pods/containers.ts';
 import { isPodFinished } from '../../../api/pods/pod-phase.ts';
@@ -6,7 +7,6 @@ import type { PersistentVolumeClaim, PersistentVolumeClaimCondition, Pod } from 
 import { rfc3339 } from '../../../base/clock.ts';
 import { ifFound } from '../../../client/api-errors.ts';
 import { persistentVolumeClaims, pods } from '../../../client/resources.ts';
-import { controllerOf } from '../../../client/types.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { reconciler } from '../reconciler.ts';
 import { changed, watch } from '../watch.ts';
@@ -27,7 +27,7 @@ const isOver = (pod: Pod): boolean =>
 /** True if the pod names the claim. For an ephemeral volume, the pod must own the claim instead. */
 const mayUse = (pod: Pod, claim: PersistentVolumeClaim): boolean => {
   const names = (pod.spec?.volumes ?? []).map(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName);
-  return names.includes(claim.metadata?.name) || controllerOf(claim)?.uid === pod.metadata?.uid;
+  return names.includes(claim.metadata?.name) || isControlledBy(claim, pod);
 };
 
 /** Returns the claim's new Unused condition; undefined if the current one is correct. */

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { versionOf } from '../../../api/meta/kube-object.ts';
+import { isControlledBy, versionOf } from '../../../api/meta/kube-object.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type {
   AllocationResult,
@@ -9,7 +9,7 @@ import type {
   ResourceSlice,
 } from '../../../api/types/resource-v1.ts';
 import type { Clock } from '../../../base/clock.ts';
-import { controllerOf, keyOf, type Lister } from '../../../client/types.ts';
+import { keyOf, type Lister } from '../../../client/types.ts';
 import { AllocatedDevices } from './allocated-devices.ts';
 import { DeviceAllocator } from './device-allocator.ts';
 import { withRules } from './device-taints.ts';
@@ -91,7 +91,7 @@ export class ClusterDevices {
       const claim = this.#listers.deviceClaims.get(claimName, namespace);
       if (claim === undefined) throw new Error(`resourceclaim.resource.k8s.io "${claimName}" not found`);
       if (claim.metadata?.deletionTimestamp) throw new Error(`resourceclaim "${claimName}" is being deleted`);
-      if (resourceClaimName === undefined && controllerOf(claim)?.uid !== pod.metadata?.uid) {
+      if (resourceClaimName === undefined && !isControlledBy(claim, pod)) {
         const owned = `ResourceClaim ${keyOf(claim)} was not created for Pod ${keyOf(pod)}`;
         throw new Error(`${owned} (Pod is not owner)`);
       }

@@ -1,13 +1,11 @@
 import { cleanupFinalizer } from '../../../api/crd/definition-status.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
+import { claimProtection, volumeProtection } from '../../../api/volumes/binding.ts';
 import { ageText } from '../age.ts';
 import { conditionOf, conditionsOf, groupOf, type AnyObject } from '../object.ts';
 import { bad, guess, suspicion, warning, type Cause } from './cause.ts';
 import { msSince, nameOf, namespaceOf, abbreviatedList, type ClusterView } from './cluster-view.ts';
 import { nodeDownCause } from './pod-causes.ts';
-
-const unlistedKind =
-  'The deletion also waits while any kind cannot be listed, for example because its conversion webhook is gone.';
 
 /** A deletion is not reported until it has taken this long. For a pod, this time starts after its grace period. */
 export const deletionMsMax = 10_000;
@@ -40,7 +38,7 @@ function serviceCidrCause(range: AnyObject): Cause | undefined {
 
 function finalizerCause(object: AnyObject, finalizers: readonly string[], cluster: ClusterView): Cause {
   const more = { field: 'metadata.finalizers' };
-  if (finalizers.includes('kubernetes.io/pvc-protection')) {
+  if (finalizers.includes(claimProtection)) {
     const users = abbreviatedList(cluster.usersOf(object));
     return warning(
       `${effect}: pods still use it`,
@@ -49,7 +47,7 @@ function finalizerCause(object: AnyObject, finalizers: readonly string[], cluste
       more,
     );
   }
-  if (finalizers.includes('kubernetes.io/pv-protection'))
+  if (finalizers.includes(volumeProtection))
     return warning(
       `${effect}: a claim still uses it`,
       'It is kept while it is bound.',
@@ -60,7 +58,7 @@ function finalizerCause(object: AnyObject, finalizers: readonly string[], cluste
     return warning(
       'waits for the deletion of the objects that it owns',
       'It was deleted in the foreground.',
-      `Look at those objects. ${unlistedKind}`,
+      'Look at those objects.',
       { ...more, follows: [] },
     );
   // never advise removing this finalizer, because the objects that the user wants to keep would be deleted
@@ -68,7 +66,7 @@ function finalizerCause(object: AnyObject, finalizers: readonly string[], cluste
     return warning(
       'waits until the objects that it owns are released',
       'It was deleted with `--cascade=orphan`.',
-      `Wait. ${unlistedKind}`,
+      'Wait. The deletion also waits while any kind cannot be listed, for example because its conversion webhook is gone.',
       more,
     );
   const instances = finalizers.includes(cleanupFinalizer) ? cluster.links(nameOf(object), '') : [];

@@ -1,11 +1,13 @@
 import { realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { isControlledBy } from '../../../api/meta/kube-object.ts';
+import { foreignClaimText } from '../../../api/pods/pod-references.ts';
 import { allContainers } from '../../../api/pods/containers.ts';
 import { amountOf } from '../../../api/pods/pod-resources.ts';
 import type { PersistentVolume, PersistentVolumeClaim, PersistentVolumeSpec, Pod } from '../../../api/types/core-v1.ts';
-import { isClaimBound, isVolumeFor, provisionedBy } from '../../../api/volumes/binding.ts';
+import { claimProtection, isClaimBound, isVolumeFor, provisionedBy } from '../../../api/volumes/binding.ts';
 import { localProvisioner } from '../../../api/volumes/local-volumes.ts';
-import { controllerOf, keyOf } from '../../../client/types.ts';
+import { keyOf } from '../../../client/types.ts';
 import { hostPathOf, type HostPathPlace } from './host-path.ts';
 import { mountDevice } from './local-device.ts';
 import type { LocalVolumes } from './local-volumes.ts';
@@ -41,13 +43,11 @@ export interface MountPlace extends HostPathPlace {
 /** Throws if the pod would not protect the claim from deletion. The scheduler has not checked a pod with `nodeName`. */
 function checkUsable(claim: PersistentVolumeClaim, pod: Pod, volumeName: string): void {
   const { deletionTimestamp, finalizers } = claim.metadata ?? {};
-  if (deletionTimestamp && !finalizers?.includes('kubernetes.io/pvc-protection'))
+  if (deletionTimestamp && !finalizers?.includes(claimProtection))
     throw new MissingSourceError(`volume: PVC ${keyOf(claim)} is being deleted`);
   const isEphemeral = pod.spec?.volumes?.some(({ name, ephemeral }) => name === volumeName && ephemeral);
-  if (isEphemeral && controllerOf(claim)?.uid !== pod.metadata?.uid)
-    throw new MissingSourceError(
-      `volume: PVC ${keyOf(claim)} was not created for pod ${keyOf(pod)} (pod is not owner)`,
-    );
+  if (isEphemeral && !isControlledBy(claim, pod))
+    throw new MissingSourceError(`volume: ${foreignClaimText(claim, pod)}`);
 }
 
 /** Throws if a container mounts a block volume, or uses a file system as a device. */
