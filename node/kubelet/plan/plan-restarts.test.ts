@@ -193,3 +193,23 @@ void t.test('the grace period of a failed probe overrides that of the pod', (t) 
   ]);
   t.end();
 });
+
+void t.test("a sidecar's exit restarts all containers only if the pod's work was not over", (t) => {
+  const sidecar = container('s', { restartPolicy: 'Always', restartPolicyRules: [on('RestartAllContainers', 143)] });
+  const job = pod({ restartPolicy: 'Never', initContainers: [sidecar, container('i')] });
+  /** the exit codes of the containers, in the order of their exits */
+  const cases: [Record<string, number>, string][] = [
+    [{ i: 0, c: 0, s: 143 }, 'Succeeded'],
+    [{ i: 0, c: 1, s: 143 }, 'Failed'],
+    [{ i: 1, s: 143 }, 'Failed'],
+    [{ i: 0, s: 143, c: 137 }, 'Pending'],
+    [{ s: 143, i: 137 }, 'Pending'],
+  ];
+  for (const [codes, phase] of cases) {
+    const exits = Object.entries(codes);
+    const state = observed(exits.map(([name, exitCode], i) => found(name, exited, { exitCode, finishedAt: i + 1 })));
+    const actions = phase === 'Pending' ? ['start s/1'] : [];
+    t.strictSame([statusOf(job, state).phase, next(job, state).actions.map(text)], [phase, actions], exits.join(' '));
+  }
+  t.end();
+});

@@ -1,8 +1,8 @@
 import { containerNamed } from '../../../api/pods/containers.ts';
-import { mayRestartAllContainers, restartsAllContainers } from '../../../api/pods/restart-policy.ts';
-import type { Pod } from '../../../api/types/core-v1.ts';
+import { mayRestartAllContainers, restartsAllContainers, restartsOnExit } from '../../../api/pods/restart-policy.ts';
+import type { Container, Pod } from '../../../api/types/core-v1.ts';
 import { containerState } from '../../cri/types.ts';
-import { newestOf, type ObservedContainer, type ObservedPod } from './observed-pod.ts';
+import { isExited, newestOf, type ObservedContainer, type ObservedPod } from './observed-pod.ts';
 
 /**
  * The exit of one container may trigger a restart of all containers of its pod in place: https://kep.k8s.io/5532
@@ -17,6 +17,20 @@ export const roundAnnotation = 'kuorum.dev/restart-round';
 export const roundOf = ({ annotations }: Pick<ObservedContainer, 'annotations'>): number =>
   Number(annotations[roundAnnotation] ?? 0);
 
+/**
+ * True if the pod's work was over before `other` exited: all main containers had ended for good, or an init container
+ * had failed for good. The kubelet then stops the sidecars, and their exit must not start the work again.
+ */
+function wasOverBefore({ spec }: Pod, observed: ObservedPod, other: ObservedContainer): boolean {
+  const finalCodeOf = (container: Container): number | undefined => {
+    const found = newestOfRound(observed, roundOf(other), container.name);
+    if (found === undefined || !isExited(found) || found.finishedAt >= other.finishedAt) return undefined;
+    return restartsOnExit(container, spec, found.exitCode) ? undefined : found.exitCode;
+  };
+  const hasFailed = (spec?.initContainers ?? []).some((container) => (finalCodeOf(container) ?? 0) !== 0);
+  return hasFailed || (spec?.containers ?? []).every((container) => finalCodeOf(container) !== undefined);
+}
+
 /** Returns the current round. Ephemeral containers do not count. */
 export function currentRound(pod: Pod, observed: ObservedPod): number {
   if (!mayRestartAllContainers(pod.spec)) return 0;
@@ -24,7 +38,7 @@ export function currentRound(pod: Pod, observed: ObservedPod): number {
     const container = containerNamed(pod, found.metadata.name);
     if (container === undefined) return 0;
     const endsRound = found.state === containerState.exited && restartsAllContainers(container, found.exitCode);
-    return roundOf(found) + (endsRound ? 1 : 0);
+    return roundOf(found) + (endsRound && !wasOverBefore(pod, observed, found) ? 1 : 0);
   });
   return Math.max(0, ...rounds);
 }
