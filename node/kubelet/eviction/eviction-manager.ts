@@ -6,6 +6,7 @@ import { messageOf } from '../../../base/message-of.ts';
 import { keyOf } from '../../../client/types.ts';
 import type { KubeletSettings } from '../configuration/fields.ts';
 import type { Failure } from '../plan/pod-record.ts';
+import { allocatedPod } from '../plan/resize.ts';
 import type { Summary } from '../stats/summary-types.ts';
 import { evictionMessage, limitsStorage, storageExcess } from './eviction-messages.ts';
 import { observationsOf, type Observations } from './observations.ts';
@@ -32,7 +33,7 @@ export interface EvictionManagerOptions {
 }
 
 const hardEvictionGraceMs = 1000;
-/** How long to wait for an evicted pod to terminate before the next eviction. */
+/** How long to wait for an evicted pod to terminate after its grace period, before the next eviction. */
 const endMsMax = 30_000;
 /** How often to measure disk usage while any pod has a storage limit. */
 const storageMaxAgeMs = 10_000;
@@ -43,7 +44,7 @@ export class EvictionManager {
   readonly #thresholds: readonly Threshold[];
   #state: EvictionState = noEviction;
   #pressures: ReadonlySet<PressureType> = new Set();
-  #evicted: { readonly pod: Pod; readonly atMs: number } | undefined;
+  #evicted: { readonly pod: Pod; readonly graceEndsMs: number } | undefined;
 
   /** Throws a ConfigurationError for invalid thresholds. */
   constructor(options: EvictionManagerOptions) {
@@ -63,7 +64,7 @@ export class EvictionManager {
     if (this.#thresholds.length === 0 && !measuresDisk) return;
     const summary = await usage(measuresDisk ? storageMaxAgeMs : undefined);
     const candidates = active.map((pod): Candidate => ({
-      pod,
+      pod: allocatedPod(pod), // a pending resize does not protect the pod
       stats: summary.pods.find(({ podRef }) => podRef.uid === pod.metadata?.uid),
     }));
     const observations = observationsOf(summary.node);
@@ -103,8 +104,8 @@ export class EvictionManager {
 
   #isEnding(): boolean {
     if (this.#evicted === undefined) return false;
-    const { pod, atMs } = this.#evicted;
-    return !this.#options.hasEnded(pod) && this.#options.clock.monotonicMs() - atMs < endMsMax;
+    const { pod, graceEndsMs } = this.#evicted;
+    return !this.#options.hasEnded(pod) && this.#options.clock.monotonicMs() - graceEndsMs < endMsMax;
   }
 
   async #reclaim(threshold: Threshold, candidates: readonly Candidate[], observations: Observations): Promise<void> {
@@ -124,7 +125,7 @@ export class EvictionManager {
     }
     const graceMs = threshold.isSoft ? settings.evictionMaxPodGracePeriod * 1000 : hardEvictionGraceMs;
     log.warn({ pod: keyOf(first.pod), resource }, 'evicting a pod');
-    this.#evicted = { pod: first.pod, atMs: this.#options.clock.monotonicMs() };
+    this.#evicted = { pod: first.pod, graceEndsMs: this.#options.clock.monotonicMs() + graceMs };
     const message = evictionMessage(first, threshold, observations);
     evict(first.pod, { reason: 'Evicted', message, graceMs, isDisruption: true }, threshold.signal);
   }

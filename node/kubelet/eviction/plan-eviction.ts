@@ -3,16 +3,15 @@ import { amountIn, signals, type PressureType, type Threshold } from './threshol
 
 /** The result of the last check. */
 export interface EvictionState {
-  /**
-   * when each active threshold was crossed. A threshold stays active until the available amount has risen to the
-   * threshold plus its `minimumReclaim`
-   */
+  /** when each active threshold was crossed */
   readonly since: ReadonlyMap<Threshold, number>;
+  /** the thresholds whose grace period is over. They stay active until their `minimumReclaim` is free as well */
+  readonly due: readonly Threshold[];
   /** when each type of pressure was last seen */
   readonly seen: ReadonlyMap<PressureType, number>;
 }
 
-export const noEviction: EvictionState = { since: new Map(), seen: new Map() };
+export const noEviction: EvictionState = { since: new Map(), due: [], seen: new Map() };
 
 export interface EvictionStep {
   readonly state: EvictionState;
@@ -35,8 +34,8 @@ function isCrossed({ observations, before }: EvictionInput, threshold: Threshold
   const found = observations[threshold.signal];
   if (found === undefined) return false;
   const limit = amountIn(threshold.value, found.capacity);
-  const wasCrossed = before.since.has(threshold);
-  const more = wasCrossed && threshold.minimumReclaim ? amountIn(threshold.minimumReclaim, found.capacity) : 0;
+  const wasDue = before.due.includes(threshold);
+  const more = wasDue && threshold.minimumReclaim ? amountIn(threshold.minimumReclaim, found.capacity) : 0;
   return found.available < limit + more;
 }
 
@@ -61,5 +60,5 @@ export function planEviction(input: EvictionInput): EvictionStep {
   );
   const due = crossed.filter((threshold) => nowMs - (since.get(threshold) ?? nowMs) >= threshold.graceMs);
   const [reclaim] = due.sort((a, b) => urgency(a) - urgency(b));
-  return { state: { since, seen }, pressures, reclaim };
+  return { state: { since, due, seen }, pressures, reclaim };
 }

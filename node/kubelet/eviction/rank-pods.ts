@@ -29,10 +29,9 @@ export const isCritical = ({ metadata, spec }: Pod): boolean =>
 /** Sorts pods for eviction: those that exceed their requests first, then lowest priority, then largest excess. */
 export function rankPods(candidates: readonly Candidate[], signal: Signal): Candidate[] {
   const { resource } = signals[signal];
-  const excess = (candidate: Candidate): number => {
-    const used = usageOf(candidate, signal);
-    return used === undefined ? Infinity : used - (podRequests(candidate.pod)[resource] ?? 0);
-  };
+  // a pod without any statistics goes first. One without a running container may only lack this figure
+  const excess = (candidate: Candidate): number =>
+    candidate.stats ? (usageOf(candidate, signal) ?? 0) - (podRequests(candidate.pod)[resource] ?? 0) : Infinity;
   const ranked = candidates
     .filter(({ pod }) => !isCritical(pod))
     .map((candidate) => ({ candidate, excess: excess(candidate), priority: candidate.pod.spec?.priority ?? 0 }));
