@@ -37,7 +37,8 @@ export function memoryIn(meminfo: string): Memory {
   const bytes = (name: string): number =>
     Number(new RegExp(`^${name}:\\s+(\\d+) kB$`, 'm').exec(meminfo)?.[1] ?? 0) * 1024;
   const memoryBytes = bytes('MemTotal');
-  const usedBytes = memoryBytes - bytes('MemFree');
+  // like cAdvisor, leave out the kernel's own memory, much of which it frees on demand
+  const usedBytes = bytes('AnonPages') + bytes('Cached') + bytes('Buffers');
   return {
     memoryBytes,
     usedBytes,

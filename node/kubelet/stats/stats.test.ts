@@ -14,7 +14,7 @@ void t.test('the machine’s usage is read from /proc', (t) => {
     'idle and iowait time are excluded',
   );
   const meminfo =
-    'MemTotal: 1000 kB\nMemFree: 400 kB\nInactive(file): 100 kB\nAnonPages: 50 kB\nSwapTotal: 8 kB\nSwapFree: 3 kB\n';
+    'MemTotal: 1000 kB\nBuffers: 50 kB\nCached: 500 kB\nInactive(file): 100 kB\nAnonPages: 50 kB\nSwapTotal: 8 kB\nSwapFree: 3 kB\n';
   t.match(memoryIn(meminfo.replaceAll(': ', ':     ')), {
     memoryBytes: 1000 * 1024,
     usedBytes: 600 * 1024,
