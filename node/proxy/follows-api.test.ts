@@ -92,6 +92,16 @@ void t.test('the proxy applies API changes, and rewrites all rules if the kernel
   await eventually('a headless slice is ignored', async () => (await answerOf(healthPort)).code === 503);
 
   const web = '/api/v1/namespaces/default/services/web';
+  const spec = { loadBalancerSourceRanges: ['10.95.0.0/24'] };
+  await admin.request('PATCH', web, { contentType, body: { spec } });
+  const loadBalancer = { ingress: [{ ip: '203.0.113.9' }] };
+  await make('/api/v1/nodes', { metadata: { name: 'n' } });
+  await admin.request('PATCH', `${web}/status`, { contentType, body: { status: { loadBalancer } } });
+  await eventually('the rules have the source range', hasWritten(/saddr != \{ 10\.95\.0\.0\/24 \} drop/));
+  const addresses = [{ type: 'InternalIP', address: '10.95.0.2' }];
+  await admin.request('PATCH', '/api/v1/nodes/n/status', { contentType, body: { status: { addresses } } });
+  await eventually('the rules follow the node’s address', hasWritten(/saddr != \{ 10\.95\.0\.0\/24, 203\.0\.113\.9/));
+
   await admin.request('PATCH', web, { contentType, body: { spec: { externalIPs: ['2001:db8::2'] } } });
   await eventually('the rules have the new address', hasWritten(/add element ip6 .*2001:db8::2/));
   failuresLeft = 2; // the update of the IPv4 table and its rewrite

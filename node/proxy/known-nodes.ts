@@ -2,12 +2,18 @@ import { podRangesOf } from '../../api/pods/pod-ranges.ts';
 import type { Node } from '../../api/types/core-v1.ts';
 import type { Endpoint } from '../../api/types/discovery-v1.ts';
 import { isOfSimulatedRuntime } from '../../api/extensions/simulated-runtime.ts';
+import { canonicalIp } from '../../base/net/ip-address.ts';
 import { IpBlock } from '../../base/net/ip-block.ts';
 import { halvesOf } from '../cri/pod-addresses.ts';
 
 const zoneLabel = 'topology.kubernetes.io/zone';
 
 export const zoneOf = (node: Node | undefined): string => node?.metadata?.labels?.[zoneLabel] ?? '';
+
+export const ipsOf = (node: Node | undefined): string[] =>
+  (node?.status?.addresses ?? [])
+    .filter(({ type }) => type === 'InternalIP' || type === 'ExternalIP')
+    .map(({ address }) => canonicalIp(address));
 
 /**
  * True for our own runtime, which gives simulated pods addresses in the upper half of the node's pod CIDR. With other
@@ -29,4 +35,4 @@ export function isSimulatedOn(node: Node | undefined, { addresses, targetRef }: 
 
 /** Serializes the node's fields that affect Service routing, so that changes to other fields can be ignored. */
 export const nodeFacts = (node: Node): string =>
-  JSON.stringify([zoneOf(node), podRangesOf(node), node.status?.nodeInfo?.containerRuntimeVersion]);
+  JSON.stringify([zoneOf(node), ipsOf(node), podRangesOf(node), node.status?.nodeInfo?.containerRuntimeVersion]);

@@ -2,6 +2,7 @@ import { cidrFamily, ipFamily } from '../../api/meta/ip.ts';
 import type { Service, ServicePort } from '../../api/types/core-v1.ts';
 import { movedPortOf } from '../../api/extensions/moved-port.ts';
 import { canonicalIp } from '../../base/net/ip-address.ts';
+import { IpBlock } from '../../base/net/ip-block.ts';
 import type { Family } from './endpoint-places.ts';
 
 const proxyNameLabel = 'service.kubernetes.io/service-proxy-name';
@@ -52,9 +53,18 @@ export function addressesOf({ spec, status }: Service, family: Family): ServiceA
   };
 }
 
-/** Returns the Service's `loadBalancerSourceRanges` of one IP family. The API allows spaces around them. */
-export const sourceRangesOf = ({ spec }: Service, family: Family): string[] =>
-  (spec?.loadBalancerSourceRanges ?? []).map((range) => range.trim()).filter((range) => cidrFamily(range) === family);
+/**
+ * Returns the sources of one IP family that `loadBalancerSourceRanges` admits. If the ranges contain this node's
+ * address, the result includes the load balancer's addresses: a node that holds one of them uses it as its source.
+ */
+export function sourceRangesOf(service: Service, family: Family, nodeIps: readonly string[] = []): string[] {
+  const ranges = (service.spec?.loadBalancerSourceRanges ?? [])
+    .map((range) => range.trim()) // the API allows spaces around them
+    .filter((range) => cidrFamily(range) === family);
+  const isListed = (ip: string): boolean => ranges.some((range) => IpBlock.parse(range)?.offsetOf(ip) !== undefined);
+  if (!nodeIps.some(isListed)) return ranges;
+  return [...ranges, ...addressesOf(service, family).balancers.filter((ip) => !isListed(ip))];
+}
 
 /** Returns how long a client stays with its endpoint. Undefined without session affinity. */
 export const affinitySecondsOf = ({ spec }: Service): number | undefined =>

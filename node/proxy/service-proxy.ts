@@ -10,7 +10,7 @@ import { endpointSlices, nodes, services } from '../../client/resources.ts';
 import { keyOf, type Informer, type KubeClient } from '../../client/types.ts';
 import { localAddresses, type Family } from './endpoint-places.ts';
 import { HealthServers, healthPortOf, type ServiceHealth } from './health-servers.ts';
-import { isSimulatedOn, nodeFacts, zoneOf } from './known-nodes.ts';
+import { ipsOf, isSimulatedOn, nodeFacts, zoneOf } from './known-nodes.ts';
 import { chooseBackend, type ProxyMode } from './choose-backend.ts';
 import type { ServiceBackend, ServiceState } from './kernel-services.ts';
 import type { RunNft } from './nftables/nft.ts';
@@ -189,6 +189,8 @@ class Proxy implements ServiceProxy {
       podCidrs: localPodCidrs,
       machineRange,
       answeredElsewhere,
+      nodeIps: ipsOf(nodeOf(nodeName)),
+      allNodeIps: () => this.#nodes.lister.list().flatMap(ipsOf),
       zone: zoneOf(nodeOf(nodeName)),
       isSimulated: (endpoint: Endpoint) => isSimulatedOn(nodeOf(endpoint.nodeName), endpoint),
     };

@@ -14,6 +14,8 @@ import { addressesOf, affinitySecondsOf, isProxied, machinePorts, sourceRangesOf
 import type { ProxyView } from '../nftables/service-rules.ts';
 
 const chainPrefix = 'KUORUM-SVC';
+/** Lets masqueraded connections pass on a host whose FORWARD policy is DROP. It must run after the NetworkPolicies. */
+const acceptChain = `${chainPrefix}-ACCEPT`;
 
 export const servicesFrame: IptablesFrame = {
   prefix: chainPrefix,
@@ -27,8 +29,10 @@ export const servicesFrame: IptablesFrame = {
     ['nat', 'POSTROUTING', `${chainPrefix}-BACK`],
     ['filter', 'INPUT', chainPrefix],
     ['filter', 'FORWARD', chainPrefix],
+    ['filter', 'FORWARD', acceptChain],
     ['filter', 'OUTPUT', chainPrefix],
   ],
+  appended: [acceptChain],
 };
 
 export interface IptablesOptions {
@@ -44,6 +48,9 @@ const bucketsCount = 64;
 /** Sends a TCP reset, because IPv6 clients ignore an ICMP rejection of a TCP connection. */
 const refuseTcp = 'REJECT --reject-with tcp-reset';
 const setMark = `-j MARK --set-xmark ${masqueradeMark}/${masqueradeMark}`;
+const isMarked = `-m mark --mark ${masqueradeMark}/${masqueradeMark}`;
+/** With random ports, connections that start at the same time do not race for one port. */
+const masquerade = '-j MASQUERADE --random-fully';
 
 const chainOf = (id: string): string => shortChain(chainPrefix, id);
 
@@ -62,7 +69,7 @@ class RuleWriter {
     filter: new Map(),
   };
   readonly #buckets = new Map<string, string[]>();
-  readonly #back = new Set<string>([`-m mark --mark ${masqueradeMark}/${masqueradeMark} -j MASQUERADE`]);
+  readonly #back = new Set<string>([`${isMarked} -j ${chainPrefix}-MASQ`]);
 
   constructor(options: IptablesOptions) {
     this.#options = options;
@@ -83,7 +90,7 @@ class RuleWriter {
 
   /** Masquerades connections from a pod to itself, so that replies pass through this node. */
   hairpin(ip: string): void {
-    this.#back.add(`-s ${ip} -d ${ip} -m conntrack --ctstate DNAT -j MASQUERADE`);
+    this.#back.add(`-s ${ip} -d ${ip} -m conntrack --ctstate DNAT ${masquerade}`);
   }
 
   /** Returns iptables match expressions for the node addresses at which NodePorts are open. */
@@ -118,7 +125,13 @@ class RuleWriter {
       }
       chains.set(chainPrefix, rules);
     }
+    // clear the mark: a tunnel such as VXLAN copies it to its outer packet, which would be masqueraded too
+    this.#chains.nat.set(`${chainPrefix}-MASQ`, [`-j MARK --set-xmark 0x0/${masqueradeMark}`, masquerade]);
     this.#chains.nat.set(`${chainPrefix}-BACK`, [...this.#back]);
+    this.#chains.filter.set(acceptChain, [
+      `${isMarked} -j ACCEPT`,
+      '-m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT',
+    ]);
     return this.#chains;
   }
 }
@@ -265,7 +278,7 @@ class PortRules {
 
   /** Drops connections to the load balancer's addresses from sources outside `loadBalancerSourceRanges`. */
   #guard(balancers: readonly string[]): void {
-    const ranges = sourceRangesOf(this.#service, this.#options.family);
+    const ranges = sourceRangesOf(this.#service, this.#options.family, this.#options.view.nodeIps);
     if (ranges.length === 0 || balancers.length === 0) return;
     const name = chainOf(`guard/${this.#id}`);
     this.#writer.chain('mangle', name, [...ranges.map((range) => `-s ${range} -j RETURN`), '-j DROP']);
@@ -283,9 +296,9 @@ export function iptablesRules(
 ): IptablesRules {
   const writer = new RuleWriter(options);
   const pods = options.view.podCidrs.filter((cidr) => cidrFamily(cidr) === options.family);
-  // replies to clients outside the cluster must return through this node
+  // replies to clients that are not pods must return through this node, at an address that other nodes can reach
   const inside = options.masqueradesAll === true ? [] : pods.map((cidr) => `-s ${cidr} -j RETURN`);
-  const outside = [...inside, '-m addrtype --src-type LOCAL -j RETURN', setMark];
+  const outside = [...inside, setMark];
   writer.chain('nat', `${chainPrefix}-OUTSIDE`, pods.length > 0 || options.masqueradesAll ? outside : []);
   for (const service of inKeyOrder(services)) {
     if (!isProxied(service)) continue;

@@ -12,6 +12,8 @@ export interface IptablesFrame {
   readonly prefix: string;
   /** the jumps from built-in chains, such as PREROUTING, to our chains */
   readonly hooks: readonly (readonly [table: TableName, kernelChain: string, own: string])[];
+  /** our chains whose jumps go to the end of the built-in chain. All other jumps go to its start */
+  readonly appended?: readonly string[];
 }
 
 /** Returns a chain name. It contains a hash in place of `id`, because iptables limits names to 28 characters. */
@@ -46,7 +48,7 @@ export function readSaved(
 /** Returns, by table, the lines that insert (`-I`) or delete (`-D`) the jumps from built-in chains to our chains. */
 export const hookLines = (
   verb: '-I' | '-D',
-  { hooks }: IptablesFrame,
+  { hooks, appended = [] }: IptablesFrame,
   hooked: ReadonlySet<string>,
 ): Readonly<Record<string, string[]>> =>
   Object.fromEntries(
@@ -54,7 +56,7 @@ export const hookLines = (
       table,
       hooks
         .filter((hook) => hook[0] === table && hooked.has(hook.join(' ')) === (verb === '-D'))
-        .map(([, from, to]) => `${verb} ${from} -j ${to}`),
+        .map(([, from, to]) => `${verb === '-I' && appended.includes(to) ? '-A' : verb} ${from} -j ${to}`),
     ]),
   );
 

@@ -33,3 +33,17 @@ void t.test('NetworkPolicies allow the same traffic with iptables', { skip }, as
   const seen = (await play('play-policies.ts', 'iptables')) as Record<string, string>;
   for (const [name, wanted] of Object.entries(reach)) t.equal(seen[name], wanted, name);
 });
+
+void t.test(
+  'node ports answer if the FORWARD policy is DROP, unless a NetworkPolicy denies it',
+  { skip },
+  async (t) => {
+    t.strictSame(await play('play-forward-drop.ts'), {
+      'a node port answers': 'a 10.95.0.2',
+      'other connections are dropped': 'silence',
+      'a policy written after the Services applies': 'silence',
+      'a policy written before the Services applies': 'silence',
+      'no rule stays after a cleanup': 'false',
+    });
+  },
+);

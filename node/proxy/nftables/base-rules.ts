@@ -55,9 +55,10 @@ function baseRules(table: string, options: BaseOptions): string[] {
     machineRange === undefined ? [] : rules.map((rule) => `${ip} daddr ${machineRange} ${rule}`);
   const chains: Record<string, string[]> = {
     refuse: ['meta l4proto tcp reject with tcp reset', 'reject'],
-    // mark connections from outside the cluster for masquerading, so that the replies return through this node
+    // masquerade clients that are not pods, so that the replies return through this node. That includes the node
+    // itself: its source address comes from the route to the cluster IP, and other nodes may not reach that address
     services: [
-      ...outside.map((match) => `${ip} daddr @cluster-ips ${match} fib saddr type != local ${markForMasquerade}`),
+      ...outside.map((match) => `${ip} daddr @cluster-ips ${match} ${markForMasquerade}`),
       `${ip} daddr . ${port} vmap @service-ips`,
       `${own} ${port} vmap @node-ports`,
       ...onMachine(`${port} vmap @node-ports`, `meta l4proto { tcp, udp } redirect to :${deadPort}`),
@@ -92,6 +93,10 @@ function baseRules(table: string, options: BaseOptions): string[] {
 function hooks(table: string, { family }: BaseOptions): string[] {
   const { ip } = familyKeywords[family];
   const guard = `ct state new ${ip} daddr . ${port} vmap @guarded-ips`;
+  // with random ports, connections that start at the same time do not race for one port
+  const masquerade = 'masquerade fully-random';
+  // a tunnel such as VXLAN copies the mark to its outer packet, which would be masqueraded too
+  const unmark = `meta mark set meta mark xor ${masqueradeMark}`;
   const all: readonly (readonly [name: string, type: string, hook: string, priority: number, rule: string])[] = [
     ['zones-in', 'filter', 'prerouting', -300, 'meta l4proto udp jump flows'],
     ['zones-out', 'filter', 'output', -300, 'meta l4proto udp jump flows'],
@@ -103,7 +108,7 @@ function hooks(table: string, { family }: BaseOptions): string[] {
     ['refuse-in', 'filter', 'prerouting', -90, 'ct state new jump refusals'],
     ['gone-in', 'filter', 'prerouting', -90, 'meta l4proto tcp jump gone'],
     ['refuse-out', 'filter', 'output', 0, 'ct state new jump refusals'],
-    ['masquerading', 'nat', 'postrouting', 100, `meta mark and ${masqueradeMark} != 0 masquerade`],
+    ['masquerading', 'nat', 'postrouting', 100, `meta mark and ${masqueradeMark} != 0 ${unmark} ${masquerade}`],
   ];
   return [
     ...all.flatMap(([name, type, hook, priority, rule]) => [
@@ -111,7 +116,7 @@ function hooks(table: string, { family }: BaseOptions): string[] {
       `add rule ${table} ${name} ${rule}`,
     ]),
     // hairpin: a pod that reaches itself through a Service would otherwise reply directly and bypass this node
-    `add rule ${table} masquerading ct status dnat ${ip} saddr . ${ip} daddr @hairpins masquerade`,
+    `add rule ${table} masquerading ct status dnat ${ip} saddr . ${ip} daddr @hairpins ${masquerade}`,
   ];
 }
 

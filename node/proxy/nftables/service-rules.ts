@@ -14,6 +14,10 @@ export interface ProxyView extends NodeView {
    * that is not on this node would reply to such a pod directly, and bypass this node's NAT
    */
   readonly podCidrs: readonly string[];
+  /** the IP addresses in this node's status */
+  readonly nodeIps?: readonly string[];
+  /** returns the IP addresses of all nodes */
+  readonly allNodeIps?: () => readonly string[];
   /** the host machine's loopback range that routes to Services, if any, such as `127.25.43.0/24` */
   readonly machineRange?: string;
   /** cluster IPs that get no rules while they have no endpoints, so that a fallback (the built-in DNS) can answer */
@@ -197,7 +201,7 @@ class PortRules {
 
   /** Drops packets to the load balancer's addresses unless their source is in `loadBalancerSourceRanges`. */
   #guard(balancers: readonly string[]): void {
-    const ranges = sourceRangesOf(this.#service, this.#family);
+    const ranges = sourceRangesOf(this.#service, this.#family, this.#view.nodeIps);
     if (ranges.length === 0 || balancers.length === 0) return;
     const id = `guard/${this.#id}`;
     const { ip } = familyKeywords[this.#family];

@@ -17,6 +17,9 @@ ip link set away up
 ip link set world up
 ip route add default dev world
 ip -6 route add default dev world
+# that card has its own addresses, to which the other node has no route
+ip addr add 192.0.2.15/32 dev world
+ip -6 addr add 2001:db8::15/128 dev world nodad
 # as on real nodes, the pod range is unreachable except for the addresses of existing pods
 ip route add unreachable 10.244.1.0/24 metric 4294967295
 ip -6 route add unreachable fd00:244:1::/64 metric 4294967295
@@ -41,4 +44,6 @@ place b 10.244.1.4 fd00:244:1::4
 place c 10.244.1.5 fd00:244:1::5
 place r 10.244.2.3 fd00:244:2::3
 place x 198.51.100.7 fd00:99::7
+ip -n r route add blackhole 192.0.2.15
+ip -n r -6 route add blackhole 2001:db8::15
 exec $PLAY

@@ -26,7 +26,8 @@ const addresses = {
 } as const;
 const clusterIps = { IPv4: '10.96.0.50', IPv6: 'fd00:96::50' } as const;
 const podCidrs = ['10.244.0.0/16', 'fd00:244::/32'];
-const view = { nodeName: 'node', zone: '', podCidrs, isSimulated: () => false };
+const nodeIps = [addresses.IPv4.node, addresses.IPv6.node];
+const view = { nodeName: 'node', zone: '', podCidrs, nodeIps, isSimulated: () => false };
 
 type Spec = NonNullable<Service['spec']>;
 
@@ -151,6 +152,7 @@ async function play(family: Family): Promise<Record<string, string>> {
   seen['other ports of the address are refused'] = await places.tcp('c', ip, 81);
   await services.set({}, ['r']);
   seen['an endpoint on another node sees the client’s address'] = await places.tcp('c', ip, 80);
+  seen['a node with two cards reaches an endpoint on another node'] = await places.tcp('node', ip, 80);
   await services.set({}, ['a']);
   seen['a pod reaches itself through its Service'] = await answersOf(() => places.tcp('a', ip, 80), 3);
   await services.set({}, []);
@@ -191,14 +193,8 @@ async function play(family: Family): Promise<Record<string, string>> {
   );
 
   const balancer = family === 'IPv4' ? '203.0.113.9' : 'fd00:203::9';
-  const status = { loadBalancer: { ingress: [{ ip: '' }] } };
-  status.loadBalancer.ingress[0]!.ip = balancer;
-  await services.set({ type: 'LoadBalancer' }, ['a'], status);
-  seen['a load balancer’s address answers'] = await answersOf(() => places.tcp('x', balancer, 80), 3);
-  await services.set({ type: 'LoadBalancer', loadBalancerSourceRanges: podCidrs }, ['a'], status);
-  seen['loadBalancerSourceRanges blocks unlisted sources'] = await places.tcp('x', balancer, 80);
-  seen['loadBalancerSourceRanges admits listed sources'] = await answersOf(() => places.tcp('c', balancer, 80), 3);
-
+  await playBalancer(services, family, balancer, seen);
+  await playMasquerading(services, family, seen);
   await playFlows(services, ip, seen);
   await services.set({}, ['a']);
   await places.hold('c', ip, 80, ip);
@@ -216,6 +212,53 @@ async function play(family: Family): Promise<Record<string, string>> {
   await services.remove('other');
   seen['a deleted Service leaves no rules'] = String(/x\/(web|other)/.exec(await services.rules()));
   return seen;
+}
+
+async function playBalancer(
+  services: Services,
+  family: Family,
+  ip: string,
+  seen: Record<string, string>,
+): Promise<void> {
+  const allow = (...loadBalancerSourceRanges: string[]): Promise<void> =>
+    services.set({ type: 'LoadBalancer', loadBalancerSourceRanges }, ['a'], { loadBalancer: { ingress: [{ ip }] } });
+  await allow();
+  seen['a load balancer’s address answers'] = await answersOf(() => places.tcp('x', ip, 80), 3);
+  await allow(...podCidrs);
+  seen['loadBalancerSourceRanges blocks unlisted sources'] = await places.tcp('x', ip, 80);
+  seen['loadBalancerSourceRanges admits listed sources'] = await answersOf(() => places.tcp('c', ip, 80), 3);
+  await promisify(execFile)('ip', ['address', 'add', ip, 'dev', 'lo', ...(family === 'IPv6' ? ['nodad'] : [])]);
+  seen['an unlisted node that holds the load balancer’s address is blocked'] = await places.tcp('node', ip, 80);
+  await allow('10.95.0.0/24', 'fd00:95::/64');
+  seen['a listed node that holds the load balancer’s address is admitted'] = await answersOf(
+    () => places.tcp('node', ip, 80),
+    3,
+  );
+  seen['a listed node does not admit other sources'] = await places.tcp('x', ip, 80);
+  await allow('0.0.0.0/0', '::/0');
+  seen['a source range may contain the load balancer’s address'] = await answersOf(() => places.tcp('node', ip, 80), 3);
+  await promisify(execFile)('ip', ['address', 'delete', `${ip}/${family === 'IPv6' ? 128 : 32}`, 'dev', 'lo']);
+}
+
+/** Counts packets to the endpoint after they are masqueraded. */
+async function playMasquerading(services: Services, family: Family, seen: Record<string, string>): Promise<void> {
+  await services.set({ type: 'NodePort', ports: [{ port: 80, nodePort: 30080 }] }, ['a']);
+  await runNft(`table inet observer {
+    counter marked {}
+    counter moved {}
+    chain out {
+      type filter hook postrouting priority 200
+      meta mark != 0 counter name marked
+      oifname to-a tcp sport != 32768-60999 counter name moved
+    }
+  }\n`);
+  // Linux gives clients ports in the range above. More than half of all random ports are outside of it
+  await answersOf(() => places.tcp('x', addresses[family].node, 30080));
+  const hasCounted = async (name: string): Promise<boolean> =>
+    !(await runNft(`list counter inet observer ${name}\n`)).includes('packets 0 ');
+  seen['masquerading clears the mark'] = String(!(await hasCounted('marked')));
+  seen['masquerading chooses random ports'] = String(await hasCounted('moved'));
+  await runNft('delete table inet observer\n');
 }
 
 /** Runs eight UDP clients, each with a fixed source port. */
