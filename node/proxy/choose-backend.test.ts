@@ -12,7 +12,7 @@ async function warningsOf(t: Test, options: object, services: object[] = []): Pr
   const log = { ...silentLog, warn: (_: object, text: string) => warnings.push(text) };
   const backend = chooseBackend({ families: [], podCidrs: [], log, ...options });
   t.teardown(() => backend.stop());
-  for (let i = 0; i < 2; i++) await backend.write([], { services } as never);
+  for (let i = 0; i < 2; i++) await backend.write([], { services, view: {} } as never);
   return warnings;
 }
 

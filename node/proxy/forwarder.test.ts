@@ -20,6 +20,11 @@ const expected = {
   'other ports are refused': 'ECONNREFUSED',
   'internalTrafficPolicy: Local': 'a',
   'ClientIP affinity: number of endpoints': '1',
+  'an external IP': 'a',
+  'an external IP of this node': 'a',
+  'another node keeps an address that is an external IP': 'x',
+  'an API server keeps an address that is an external IP': 'r',
+  'this node keeps an address that was an external IP': 'node',
   'a UDP flow reaches the endpoint': 'a',
   'a UDP flow moves to the new endpoint': 'b',
   'a Service without endpoints refuses UDP': 'ECONNREFUSED',
@@ -77,6 +82,32 @@ void t.test('of two Services that claim the same port, the first in name order g
     } as never);
     t.equal(await text(connect(nodePort, '127.0.0.1')), 'a', names);
   }
+});
+
+void t.test('with ClientIP affinity, clients keep their endpoints when an endpoint is added', async (t) => {
+  const nodePort = await freePort();
+  const slices: object[] = [];
+  for (const name of ['a', 'b', 'c', 'd']) {
+    const server = createServer((socket) => socket.end(name));
+    t.teardown(() => void server.close());
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const { port } = server.address() as AddressInfo;
+    slices.push({ addressType: 'IPv4', ports: [{ port }], endpoints: [{ addresses: ['127.0.0.1'] }] });
+  }
+  const spec = { clusterIP: 'fd00::1', sessionAffinity: 'ClientIP', ports: [{ port: 80, nodePort }] };
+  const forwarder = new Forwarder(['IPv4'], silentLog);
+  t.teardown(() => forwarder.stop());
+  const clients = Array.from({ length: 30 }, (_, i) => `127.0.0.${i + 1}`);
+  const answersWith = async (count: number): Promise<string[]> => {
+    const view = { isSimulated: () => false };
+    await forwarder.write([], { services: [{ spec }], slicesOf: () => slices.slice(0, count), view } as never);
+    return Promise.all(
+      clients.map((localAddress) => text(connect({ host: '127.0.0.1', port: nodePort, localAddress }))),
+    );
+  };
+  const before = await answersWith(3);
+  t.equal(new Set(before).size, 3);
+  t.strictSame(await answersWith(4), before);
 });
 
 void t.test('the node port of a dual-stack Service opens for both families', async (t) => {

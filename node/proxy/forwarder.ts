@@ -1,15 +1,16 @@
 import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dgram';
 import { connect, createServer, isIPv6 } from 'node:net';
+import { networkInterfaces } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
 import type { Target } from '../../base/net/connect-target.ts';
 import { FlowTable } from '../../base/net/flow-table.ts';
+import { canonicalIp } from '../../base/net/ip-address.ts';
 import { joinSockets, relayOptions } from '../../base/net/join-sockets.ts';
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { systemRandom } from '../../base/random.ts';
 import { runRulesProgram } from '../../base/system/run-rules-program.ts';
 import { inKeyOrder } from '../../client/types.ts';
-import { hashOf } from './flow-slots.ts';
+import { EndpointPicker } from './endpoint-picker.ts';
 import { forwardedPorts, type ForwardedPort } from './forwarded-ports.ts';
 import type { ServiceBackend, ServiceState } from './kernel-services.ts';
 import type { Family } from './endpoint-places.ts';
@@ -39,6 +40,23 @@ export async function routeExactly(hosts: ReadonlySet<string>): Promise<void> {
   if (lines.length > 0) await runRulesProgram('ip', ['-force', '-batch', '-'], `${lines.join('\n')}\n`);
 }
 
+/**
+ * Returns the addresses of this machine, the nodes and the API servers, which must not get a route. A route captures
+ * all ports of an address. For an address of this machine, it also replaces the kernel's route, which is then lost.
+ */
+function machineAddresses(state: ServiceState): Set<string> {
+  const api = state.services.find(
+    ({ metadata }) => metadata?.namespace === 'default' && metadata.name === 'kubernetes',
+  );
+  const apiServers = (api === undefined ? [] : state.slicesOf(api)).flatMap(({ endpoints }) => endpoints ?? []);
+  const all = [
+    ...Object.values(networkInterfaces()).flatMap((own = []) => own.map(({ address }) => address)),
+    ...(state.view.allNodeIps?.() ?? []),
+    ...apiServers.flatMap(({ addresses }) => addresses),
+  ];
+  return new Set(all.map(canonicalIp));
+}
+
 interface Listener {
   /** resolves once the socket listens; if listening fails, resolves with the error */
   readonly settled: Promise<unknown>;
@@ -48,15 +66,9 @@ interface Listener {
   close(): void;
 }
 
-/** Returns a random endpoint. With session affinity, a client always gets the same one. */
-function pick({ targets, isAffine }: ForwardedPort, client = ''): Target {
-  const index = isAffine ? hashOf(client) % targets.length : systemRandom.below(targets.length);
-  return targets[index] as Target;
-}
-
-function listenTcp(first: ForwardedPort, failed: (error: Error) => void): Listener {
+function listenTcp(first: ForwardedPort, picker: EndpointPicker, failed: (error: Error) => void): Listener {
   const server = createServer(relayOptions, (client) => {
-    joinSockets(client, connect({ ...pick(listener.wanted, client.remoteAddress), ...relayOptions }));
+    joinSockets(client, connect({ ...picker.pick(listener.wanted, client.remoteAddress), ...relayOptions }));
   });
   server.maxConnections = connectionsMax;
   server.on('error', failed);
@@ -78,13 +90,17 @@ interface Flow {
   close(): void;
 }
 
-function listenUdp(first: ForwardedPort, failed: (error: Error) => void): Listener {
+function listenUdp(first: ForwardedPort, picker: EndpointPicker, failed: (error: Error) => void): Listener {
   const type = isIPv6(first.host) ? 'udp6' : 'udp4';
   const flows = new FlowTable<Flow>({ flowsMax, idleMs: flowIdleMs });
   const server = createSocket({ type, ipv6Only: type === 'udp6' });
   const begin = (client: string, { address, port }: RemoteInfo): Flow => {
     const socket = createSocket(type);
-    const flow = flows.add(client, { socket, target: pick(listener.wanted, address), close: () => socket.close() });
+    const flow = flows.add(client, {
+      socket,
+      target: picker.pick(listener.wanted, address),
+      close: () => socket.close(),
+    });
     socket.on('message', (answer) => {
       flows.use(client);
       if (port !== 0) server.send(answer, port, address); // a send to port 0 throws
@@ -124,6 +140,7 @@ function listenUdp(first: ForwardedPort, failed: (error: Error) => void): Listen
 export class Forwarder implements ServiceBackend {
   readonly #families: readonly Family[];
   readonly #log: Log;
+  readonly #picker = new EndpointPicker();
   readonly #listeners = new Map<string, Listener>();
   /** the addresses that have a route; undefined after a failed change */
   #hosts: ReadonlySet<string> | undefined = new Set();
@@ -145,14 +162,16 @@ export class Forwarder implements ServiceBackend {
     const services = inKeyOrder(state.services);
     const ofFamily = (family: Family): ForwardedPort[] =>
       services.flatMap((service) => forwardedPorts(service, state.slicesOf(service), family, state.view));
-    await this.#set(this.#families.flatMap(ofFamily));
+    await this.#set(this.#families.flatMap(ofFamily), machineAddresses(state));
   }
 
-  async #set(ports: readonly ForwardedPort[]): Promise<void> {
+  async #set(ports: readonly ForwardedPort[], unrouted: ReadonlySet<string>): Promise<void> {
     const served = ports.filter(({ targets }) => targets.length > 0);
     // if Services claim the same port, the first in name order gets it
     const wanted = new Map(served.toReversed().map((port) => [keyOf(port), port] as const));
-    const hosts = new Set(ports.map(({ host }) => host).filter((host) => host !== '0.0.0.0' && host !== '::'));
+    const hosts = new Set(
+      ports.map(({ host }) => host).filter((host) => host !== '0.0.0.0' && host !== '::'),
+    ).difference(unrouted);
     for (const [key, listener] of this.#listeners) {
       if (wanted.has(key)) continue;
       this.#listeners.delete(key);
@@ -184,7 +203,8 @@ export class Forwarder implements ServiceBackend {
   #listen(key: string, port: ForwardedPort): Listener {
     const failed = (error: Error): void =>
       this.#log.debug({ port: key, error: error.message }, 'cannot serve a Service');
-    const listener = port.protocol === 'tcp' ? listenTcp(port, failed) : listenUdp(port, failed);
+    const listener =
+      port.protocol === 'tcp' ? listenTcp(port, this.#picker, failed) : listenUdp(port, this.#picker, failed);
     const retry = (): void => {
       if (this.#listeners.get(key) !== listener) return;
       listener.close();
@@ -196,7 +216,7 @@ export class Forwarder implements ServiceBackend {
 
   /** Stops serving Services. */
   async stop(): Promise<void> {
-    await this.#set([]).catch((error: unknown) =>
+    await this.#set([], new Set()).catch((error: unknown) =>
       this.#log.warn({ error: messageOf(error) }, 'could not remove the routes of Services'),
     );
   }

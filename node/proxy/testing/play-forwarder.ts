@@ -8,7 +8,11 @@ import { Places, type PlaceName } from './places.ts';
 
 const places = new Places();
 const addresses = { a: '10.244.1.3', b: '10.244.1.4', r: '10.244.2.3' } as const;
-const view = { nodeName: 'node', zone: '', podCidrs: [], isSimulated: () => false };
+/** x stands for another node, and r for an API server. */
+const otherNodeIp = '198.51.100.7';
+const view = { nodeName: 'node', zone: '', podCidrs: [], isSimulated: () => false, allNodeIps: () => [otherNodeIp] };
+const api: Service = { metadata: { namespace: 'default', name: 'kubernetes' } };
+const apiSlice: EndpointSlice = { addressType: 'IPv4', endpoints: [{ addresses: [addresses.r] }] };
 const forwarder = new Forwarder(['IPv4'], silentLog);
 const host = '10.96.0.50';
 
@@ -23,7 +27,8 @@ async function set(spec: Service['spec'], ...names: readonly (keyof typeof addre
     ports: ports.map(({ name = '', protocol = 'TCP' }) => ({ name, protocol, port: 8080 })),
     endpoints: names.map((name) => ({ addresses: [addresses[name]], nodeName: name === 'r' ? 'other' : 'node' })),
   };
-  await forwarder.write([], { services: [service], service: () => service, slicesOf: () => [slice], view });
+  const slicesOf = (each: Service): EndpointSlice[] => [each === api ? apiSlice : slice];
+  await forwarder.write([], { services: [api, service], service: () => service, slicesOf, view });
 }
 
 async function answersOf(from: PlaceName, port = 80, times = 24): Promise<string> {
@@ -46,7 +51,15 @@ await set({ internalTrafficPolicy: 'Local' }, 'a', 'r');
 results['internalTrafficPolicy: Local'] = await answersOf('c');
 await set({ sessionAffinity: 'ClientIP' }, 'a', 'b', 'r');
 results['ClientIP affinity: number of endpoints'] = String((await answersOf('c')).split(',').length);
+const nameAt = async (address: string, port: number): Promise<string> =>
+  (await places.tcp('c', address, port)).split(' ')[0] ?? '';
+await set({ externalIPs: ['203.0.113.9', '10.95.0.2', otherNodeIp, addresses.r] }, 'a');
+results['an external IP'] = await nameAt('203.0.113.9', 80);
+results['an external IP of this node'] = await nameAt('10.95.0.2', 80);
+results['another node keeps an address that is an external IP'] = await nameAt(otherNodeIp, 8080);
+results['an API server keeps an address that is an external IP'] = await nameAt(addresses.r, 8080);
 await set({}, 'a');
+results['this node keeps an address that was an external IP'] = await nameAt('10.95.0.2', 8080);
 results['a UDP flow reaches the endpoint'] = (await places.udp('c', host, 80, 'flow')).slice(0, 1);
 await set({}, 'b');
 results['a UDP flow moves to the new endpoint'] = (await places.udp('c', host, 80, 'flow')).slice(0, 1);
