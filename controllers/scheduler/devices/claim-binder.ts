@@ -1,3 +1,4 @@
+import { deepEqual } from '../../../api/meta/deep-equal.ts';
 import { claimFinalizer, isReservedFor } from '../../../api/pods/pod-resource-claims.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { AllocationResult, ResourceClaim } from '../../../api/types/resource-v1.ts';
@@ -26,7 +27,7 @@ export class ClaimBinder implements ReservePlugin {
   readonly #clock: Clock;
   readonly #boundMsOf: (pod: Pod) => number | undefined;
   readonly #recorderOf: (pod: Pod) => EventRecorder;
-  /** the pods that wait for their devices to be prepared */
+  /** the pods that wait for their devices to be allocated or prepared */
   readonly #waiting = new Waiters();
 
   /** `boundMsOf` returns how long drivers may take to prepare a pod's devices. */
@@ -60,7 +61,8 @@ export class ClaimBinder implements ReservePlugin {
     if (typeof found === 'string') throw new Error(found);
     const { allocations, extended } = found;
     if (allocations.length + wanted.allocated.length === 0) return undefined;
-    for (const { claim, allocation } of allocations) this.#devices.assume(claim, allocation);
+    for (const { claim, allocation } of allocations) this.#devices.assume(claim, allocation, pod);
+    const assumedByOthers = new Set(wanted.allocated.filter((claim) => this.#devices.assumedFor(claim)));
     /** the claims that were written so far, to undo after a failure */
     const written: ResourceClaim[] = [];
     return {
@@ -68,7 +70,10 @@ export class ClaimBinder implements ReservePlugin {
         for (const { claim, allocation } of allocations) {
           await this.#allocate(pod, claim, allocation, extended, written);
         }
-        for (const claim of wanted.allocated) written.push(await this.#write(claim, pod, undefined));
+        for (const claim of wanted.allocated) {
+          const stored = assumedByOthers.has(claim) ? await this.#onceAllocated(claim, signal) : claim;
+          written.push(await this.#write(stored, pod, undefined));
+        }
         if (written.some((claim) => bindingState(claim, this.#clock.nowMs(), this.#boundMsOf(pod)) === 'waiting')) {
           const message = `waiting for binding conditions for device on node ${keyOf(node)}`;
           this.#recorderOf(pod).event(pods, pod, 'Normal', 'BindingConditionsPending', message);
@@ -77,9 +82,23 @@ export class ClaimBinder implements ReservePlugin {
       },
       unreserve: async () => {
         for (const { claim, allocation } of allocations) this.#devices.forgetUnlessWritten(claim, allocation);
+        this.changed();
         for (const claim of written) await this.#release(pod, claim);
       },
     };
+  }
+
+  /** Waits until another pod of the group has written the allocation that `claim` assumes. Returns the stored claim. */
+  async #onceAllocated(claim: ResourceClaim, signal: AbortSignal): Promise<ResourceClaim> {
+    const allocation = claim.status?.allocation;
+    while (this.#devices.assumedFor(claim)?.allocation === allocation) {
+      signal.throwIfAborted();
+      await this.#waiting.wait(recheckMs, this.#clock, signal);
+    }
+    const stored = this.#devices.current(claim);
+    if (stored === undefined || !deepEqual(stored.status?.allocation?.nodeSelector, allocation?.nodeSelector))
+      throw new Error(`claim ${keyOf(claim)} did not get the allocation of its pod group`);
+    return stored;
   }
 
   /**
@@ -100,7 +119,7 @@ export class ClaimBinder implements ReservePlugin {
     const { name: _, uid: __, ...metadata } = claim.metadata;
     const made = await this.#claims.create({ ...claim, metadata }, metadata.namespace);
     // move the assumed devices from the placeholder claim to the created one
-    this.#devices.assume(made, allocation);
+    this.#devices.assume(made, allocation, pod);
     this.#devices.forget(claim);
     written.push(made);
     written[written.length - 1] = await this.#write(made, pod, allocation);
@@ -220,6 +239,7 @@ export class ClaimBinder implements ReservePlugin {
     if (wanted?.left) return () => this.deleteClaim(wanted.left!);
     const nowMs = this.#clock.nowMs();
     const isUsed = (claim: ResourceClaim): boolean =>
+      this.#devices.assumedFor(claim) !== undefined ||
       claim.status?.reservedFor?.some(({ uid }) => uid !== pod.metadata?.uid) === true;
     const claim = wanted?.allocated.find(
       (each) =>

@@ -35,6 +35,8 @@ const isPreferred = (a: DeviceClass, b: DeviceClass): boolean => {
 export interface AssumedAllocation {
   readonly claim: ResourceClaim;
   readonly allocation: AllocationResult;
+  /** the PodGroup of the pod that got the allocation */
+  readonly group: string | undefined;
   /**
    * the claim's version after the write of the allocation; undefined until the write has ended, and Infinity if we do
    * not know its outcome
@@ -95,8 +97,15 @@ export class ClusterDevices {
         const owned = `ResourceClaim ${keyOf(claim)} was not created for Pod ${keyOf(pod)}`;
         throw new Error(`${owned} (Pod is not owner)`);
       }
-      return [claim];
+      return [this.#asSeenBy(pod, claim)];
     });
+  }
+
+  /** The pods of a group are placed before anything is written, so they share the allocations that are only assumed. */
+  #asSeenBy({ spec }: Pod, claim: ResourceClaim): ResourceClaim {
+    const assumed = this.assumedFor(claim);
+    const isShared = assumed?.group !== undefined && assumed.group === spec?.schedulingGroup?.podGroupName;
+    return isShared ? { ...claim, status: { ...claim.status, allocation: assumed.allocation } } : claim;
   }
 
   /** Returns the pod's claim for extended resources if an earlier scheduling attempt left one behind. */
@@ -117,8 +126,8 @@ export class ClusterDevices {
   unconfirmed(): ResourceClaim[] {
     return [...this.#assumed.values()].flatMap(({ claim, writtenVersion }) => (writtenVersion ? claim : []));
   }
-  assume(claim: ResourceClaim, allocation: AllocationResult): void {
-    this.#assumed.set(claim.metadata?.uid ?? '', { claim, allocation });
+  assume(claim: ResourceClaim, allocation: AllocationResult, pod: Pod): void {
+    this.#assumed.set(claim.metadata?.uid ?? '', { claim, allocation, group: pod.spec?.schedulingGroup?.podGroupName });
   }
   forget({ metadata }: ResourceClaim): void {
     this.#assumed.delete(metadata?.uid ?? '');
