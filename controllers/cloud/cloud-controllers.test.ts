@@ -260,6 +260,29 @@ void t.test('a load balancer gets the changes of nodes that happen during a call
   t.strictSame(targets, [0, 1, 0]);
 });
 
+void t.test('a load balancer gets a node back that returns after a failed update', async (t) => {
+  const targets: number[] = [];
+  const addNode = () => store.create(nodes, '', { ...node1, status: condition('True') } as Node);
+  const ensure = async (_: Service, given: readonly Node[]) => {
+    targets.push(given.length);
+    return { ingress: [{ ip: '192.0.2.1' }] };
+  };
+  const update = async (service: Service, given: readonly Node[]): Promise<void> => {
+    await ensure(service, given);
+    if (given.length > 0) return;
+    addNode();
+    throw new Error('timeout');
+  };
+  const loadBalancers = { get: async () => undefined, ensure, update, delete: async () => {} };
+  const { store } = await startCluster(t, () => ({ name: 'test', loadBalancers }));
+  addNode();
+  store.create(services, 'default', { metadata: { name: 'a' }, spec: { type: 'LoadBalancer' } } as Service);
+  await eventually('the node is a target', () => targets.at(-1) === 1);
+  targets.length = 0;
+  store.delete(nodes, '', 'node-1', {});
+  await t.resolves(eventually('it is a target again', () => targets.includes(0) && targets.at(-1) === 1));
+});
+
 void t.test('a Service gets its address again if its type is changed back after a failed cleanup', async (t) => {
   const good = myProvider(context);
   // like the API server, clear the status when the type changes

@@ -122,6 +122,7 @@ class ServiceBalancers {
     const isNew = !hasFinalizer(service);
     if (!isNew && known?.nodes !== undefined && balancerInput(known.service) === balancerInput(service)) {
       if (known.nodes === nodeSet) return;
+      delete known.nodes; // a failed update may have taken effect, so its retry must call `ensure`
       await this.#balancers.update(service, current);
       Object.assign(known, { service, nodes: nodeSet });
       this.#recordEvent(service, 'Normal', 'UpdatedLoadBalancer', 'Updated load balancer with new hosts');
