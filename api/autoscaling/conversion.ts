@@ -6,17 +6,27 @@ import type * as V2 from '../types/autoscaling-v2.ts';
 import { specFromV1, specToV1, statusFromV1, statusToV1 } from './v1-metrics.ts';
 
 const prefix = 'autoscaling.alpha.kubernetes.io/';
-const conversionKeys = [
-  'metrics',
-  'current-metrics',
-  'conditions',
-  'behavior',
-  'scale-down-tolerance',
-  'scale-up-tolerance',
-];
+const keysOf = {
+  spec: ['metrics', 'behavior', 'scale-down-tolerance', 'scale-up-tolerance'],
+  status: ['current-metrics', 'conditions'],
+};
+const conversionKeys = [...keysOf.spec, ...keysOf.status];
 export const utilizationDefault = 80;
 
 type Metadata = V1.HorizontalPodAutoscaler['metadata'];
+
+/** Gives a v1 object those annotations of `old` that hold fields of its spec or of its status. */
+export function keepAnnotatedFields(
+  part: keyof typeof keysOf,
+  { metadata = {} }: V1.HorizontalPodAutoscaler,
+  old: V1.HorizontalPodAutoscaler | undefined,
+): void {
+  for (const key of keysOf[part]) {
+    const value = old?.metadata?.annotations?.[prefix + key];
+    if (value === undefined) delete metadata.annotations?.[prefix + key];
+    else (metadata.annotations ??= {})[prefix + key] = value;
+  }
+}
 
 /** Removes the annotations that only conversions write. */
 function withoutConversionAnnotations(metadata: Metadata): Metadata {

@@ -1,5 +1,6 @@
 /** Objects that other API servers or older releases have left in the store. */
 import t from 'tap';
+import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { MemoryEtcd } from '../testing/memory-etcd.ts';
 import { startTestServer } from '../../testing/api-server.ts';
 
@@ -57,4 +58,34 @@ void t.test('objects stored in an old API version can be read, listed and patche
     t.match(changed.json, { ...shown, metadata: { labels } }, `PATCH ${path}`);
     t.equal(changed.json.metadata?.generation, read.json.metadata?.generation, 'a label is no new generation');
   }
+});
+
+void t.test('writes of an autoscaler in v1 keep its spec and status apart, including the fields of v2', async (t) => {
+  const server = await startTestServer();
+  t.teardown(() => server.stop());
+  const send = async (method: string, version: string, path: string, body?: object) => {
+    const url = `/apis/autoscaling/${version}/namespaces/default/horizontalpodautoscalers${path}`;
+    const answer = await server.admin.request(method, url, { body });
+    if (answer.status >= 300) throw new Error(answer.text);
+    return answer.json as KubeObject;
+  };
+  const plain = { maxReplicas: 5, scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web' } };
+  const metrics = [
+    { type: 'Resource', resource: { name: 'memory', target: { type: 'Utilization', averageUtilization: 50 } } },
+  ];
+  const behavior = { scaleDown: { selectPolicy: 'Disabled' } };
+  const web = { metadata: { name: 'web' }, spec: plain };
+  const { spec } = await send('POST', 'v2', '', { ...web, spec: { ...plain, metrics, behavior } });
+
+  await send('PUT', 'v1', '/web/status', { ...web, status: { currentReplicas: 1, desiredReplicas: 1 } });
+  t.strictSame((await send('GET', 'v2', '/web'))['spec'], spec, 'a write of the status keeps the spec');
+
+  const conditions = [{ type: 'AbleToScale', status: 'True', reason: 'Ready' }];
+  const { status } = await send('PUT', 'v2', '/web/status', { ...web, status: { desiredReplicas: 1, conditions } });
+  const { annotations } = (await send('GET', 'v1', '/web')).metadata!;
+  await send('PUT', 'v1', '/web', web);
+  t.strictSame((await send('GET', 'v2', '/web'))['status'], status, 'a write of the spec keeps the status');
+
+  await send('POST', 'v1', '', { metadata: { name: 'copy', annotations }, spec: plain });
+  t.notMatch(JSON.stringify((await send('GET', 'v2', '/copy'))['status']), /AbleToScale/, 'a copy has a new status');
 });

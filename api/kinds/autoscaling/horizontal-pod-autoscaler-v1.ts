@@ -1,4 +1,4 @@
-import { autoscalerFromV1, autoscalerToV1 } from '../../autoscaling/conversion.ts';
+import { autoscalerFromV1, autoscalerToV1, keepAnnotatedFields } from '../../autoscaling/conversion.ts';
 import type { KubeObject } from '../../meta/kube-object.ts';
 import { specOf } from '../../meta/spec-of.ts';
 import type { HorizontalPodAutoscaler } from '../../types/autoscaling-v1.ts';
@@ -26,7 +26,10 @@ export const horizontalPodAutoscalerV1 = kind<HorizontalPodAutoscaler>({
   },
   prepareForCreate(object) {
     object.status = { currentReplicas: 0, desiredReplicas: 0 };
+    keepAnnotatedFields('status', object, undefined);
   },
+  prepareForUpdate: (object, old) => keepAnnotatedFields('status', object, old),
+  prepareForStatusUpdate: (object, old) => keepAnnotatedFields('spec', object, old),
   conversion: {
     group: 'autoscaling',
     version: 'v2',
