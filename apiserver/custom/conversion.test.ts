@@ -285,4 +285,20 @@ void t.test('a custom resource with several versions', async (t) => {
     t.hasStrict(json, { code: 500, message: '.spec.added: field not declared in schema' });
     t.notMatch(specOf(await apply('v2', 'old', {})), { both: /^b$/ });
   });
+
+  await t.test('a CRD can be deleted without its webhook, even if the storage version is not served', async (t) => {
+    webhook.answer = ({ request }) => ({ uid: request.uid, result: { status: 'Failed' } });
+    await admin.request('DELETE', path('v2')); // the objects that are stored in v1 would need the webhook
+    await post('v2', 'last', { both: 'b' });
+    const name = `${definitionsPath}/crontabs.stable.example.com`;
+    const versions = [
+      { ...v1, storage: false },
+      { ...v2, served: false, storage: true },
+    ];
+    const change = { body: { spec: { versions, conversion } }, contentType: 'application/merge-patch+json' };
+    t.equal((await admin.request('PATCH', name, change)).status, 200);
+    await eventually('v2 is gone', async () => (await admin.request('GET', path('v2'))).status === 404);
+    await admin.request('DELETE', name);
+    await eventually('the CRD is gone', async () => (await admin.request('GET', name)).status === 404, 20_000);
+  });
 });

@@ -170,7 +170,7 @@ export function customEntries(
     });
   });
   const inOrder = entries.filter((_, i) => versions[i]?.served);
-  const hidden = inOrder.length === 0 ? entries.filter(({ custom }) => custom?.isStorage) : [];
+  const hidden = entries.filter(({ custom }, i) => custom?.isStorage && !versions[i]?.served);
   inOrder.sort((a, b) => compareVersions(a.info.version, b.info.version));
   if (!isConditionTrue(definition, 'Established')) return { entries: inOrder, discovered: [], hidden };
   const verbs = isConditionTrue(definition, 'Terminating') ? terminatingVerbs : allVerbs;

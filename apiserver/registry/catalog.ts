@@ -8,7 +8,7 @@ export interface CustomEntries {
   readonly entries: readonly ResourceEntry[];
   /** the resources in discovery: those whose CRD has the condition Established */
   readonly discovered: readonly ResourceInfo[];
-  /** the resources whose CRD has no served version. The server must still be able to delete their objects */
+  /** the storage versions that are not served. The server deletes a CRD's objects in this version, without conversion */
   readonly hidden?: readonly ResourceEntry[];
 }
 
