@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { LruCache } from '../base/lru-cache.ts';
 import type { Event } from '../api/types/core-v1.ts';
 import { BoundedQueue } from '../base/bounded-queue.ts';
 import { elapsedMs, rfc3339, sleep, systemClock, type Clock } from '../base/clock.ts';
@@ -59,24 +60,6 @@ interface Written {
   count: number;
 }
 
-/** An LRU cache of at most `rememberedEventsMax` entries. */
-class LruCache<V> {
-  readonly #entries = new Map<string, V>();
-
-  get(key: string): V | undefined {
-    const value = this.#entries.get(key);
-    if (value !== undefined) this.set(key, value);
-    return value;
-  }
-
-  set(key: string, value: V): void {
-    this.#entries.delete(key);
-    this.#entries.set(key, value);
-    const oldest = this.#entries.keys().next();
-    if (this.#entries.size > rememberedEventsMax && !oldest.done) this.#entries.delete(oldest.value);
-  }
-}
-
 /** Writes core/v1 Events in the background, one at a time; drops them when the queue is full. */
 export function createEventRecorder(options: EventRecorderOptions): EventRecorder {
   return new Recorder(options);
@@ -87,8 +70,8 @@ class Recorder implements EventRecorder {
   readonly #clock: Clock;
   readonly #log: Log;
   readonly #queue = new BoundedQueue<Event>(queuedEventsMax);
-  readonly #written = new LruCache<Written>();
-  readonly #budgets = new LruCache<{ tokens: number; atMs: number }>();
+  readonly #written = new LruCache<Written>(rememberedEventsMax);
+  readonly #budgets = new LruCache<{ tokens: number; atMs: number }>(rememberedEventsMax);
   #sending: Promise<void> | undefined;
   readonly #stop = new AbortController();
   #sequence = 0;

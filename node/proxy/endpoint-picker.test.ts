@@ -35,10 +35,10 @@ void t.test('a client is forgotten after the timeout, or if it is the longest id
   const other = fresh === 1 ? 2 : 1;
   pick('a', other);
   for (const round of [1, 2]) {
-    await clock.advance(9_000);
+    clock.advance(9_000);
     t.equal(pick('a', 1, 2), other, `connection ${round} restarts the timeout`);
   }
-  await clock.advance(10_000);
+  clock.advance(10_000);
   t.equal(pick('a', 1, 2), fresh, 'after the timeout');
   pick('a', other);
   for (let i = 0; i < affineClientsMax; i++) pick(`client ${i}`, 1);

@@ -1,3 +1,4 @@
+import { LruCache } from '../../base/lru-cache.ts';
 import { systemClock, type Clock } from '../../base/clock.ts';
 import type { Target } from '../../base/net/connect-target.ts';
 import { systemRandom } from '../../base/random.ts';
@@ -10,8 +11,8 @@ export const affineClientsMax = 65_535;
 /** Chooses the endpoint for each new connection of the userspace proxy. */
 export class EndpointPicker {
   readonly #clock: Clock;
-  /** by the id of a Service's port and the client's address; the least recently used comes first */
-  readonly #recent = new Map<string, { readonly target: Target; readonly usedMs: number }>();
+  /** by the id of a Service's port and the client's address */
+  readonly #recent = new LruCache<{ readonly target: Target; readonly usedMs: number }>(affineClientsMax);
 
   constructor(clock: Clock = systemClock) {
     this.#clock = clock;
@@ -29,10 +30,8 @@ export class EndpointPicker {
     const last = known !== undefined && usedMs - known.usedMs < affinity.seconds * 1000 ? known.target : undefined;
     const kept = targets.find(({ host, port }) => host === last?.host && port === last.port);
     // with a hash, clients also keep their endpoints across a restart, unless the endpoints have changed
-    const target = kept ?? (targets[hashOf(client) % targets.length] as Target);
-    this.#recent.delete(key);
+    const target = kept ?? targets[hashOf(client) % targets.length]!;
     this.#recent.set(key, { target, usedMs });
-    if (this.#recent.size > affineClientsMax) this.#recent.delete(this.#recent.keys().next().value as string);
     return target;
   }
 }
