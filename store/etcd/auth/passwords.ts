@@ -21,7 +21,9 @@ const bcrypt = async (): Promise<typeof Library.default> => (await import('bcryp
 
 const systemHasher: PasswordHasher = {
   hash: async (password, cost) => Buffer.from(await (await bcrypt()).hash(password, cost)),
-  matches: async (password, hash) => (await bcrypt()).compare(password, Buffer.from(hash).toString('latin1')),
+  // htpasswd and PHP write `$2y$` for the algorithm that the library knows only as `$2b$`
+  matches: async (password, hash) =>
+    (await bcrypt()).compare(password, Buffer.from(hash).toString('latin1').replace(/^\$2y/, '$$2b')),
 };
 
 /** Hashes with bcrypt, a few passwords at a time. */

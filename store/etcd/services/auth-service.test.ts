@@ -1,5 +1,6 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import bcrypt from 'bcrypt';
 import t from 'tap';
 import type {
   AuthRoleGetResponse,
@@ -202,4 +203,29 @@ void t.test('a member keeps its users after forceNewCluster', async (t) => {
   t.equal(await refusal(client(1).call('KV/Put', put('a'), u)), denied);
   const { perm } = await client(1).call<AuthRoleGetResponse>('Auth/RoleGet', { role: 'u' }, u);
   t.match(perm, [{ permType: 2, ...prefixOf('mine/') }]);
+});
+
+void t.test('a user can log in with a password hash from htpasswd', async (t) => {
+  const { client } = await start(t, 1, { auth });
+  const root = await enableAuth(client(0));
+  const hashedPassword = btoa(`$2y${(await bcrypt.hash('pw', 4)).slice(3)}`);
+  await client(0).call('Auth/UserAdd', { name: 'u', password: 'first' }, root);
+  await client(0).call('Auth/UserChangePassword', { name: 'u', hashedPassword }, root);
+  t.ok(await tokenOf(client(0), 'u', 'pw'));
+});
+
+void t.test('a keep-alive succeeds while other roles change', async (t) => {
+  const { client } = await start(t, 1, { auth });
+  const root = await enableAuth(client(0));
+  await addUser(client(0), 'u', 'mine/', 2, root);
+  const u = await tokenOf(client(0), 'u', 'pw');
+  const { ID } = await client(0).call<{ ID: bigint }>('Lease/LeaseGrant', { TTL: 60 }, u);
+  await client(0).call('KV/Put', put('mine/a', { lease: ID }), u);
+  for (let i = 0; i < 10; i++) {
+    const added = client(0).call('Auth/RoleAdd', { name: `r${i}` }, root);
+    const answers = client(0).keepAliveStream(ID, u);
+    const [answer] = await Promise.all([answers.next(), added]);
+    answers.cancel();
+    t.equal(answer.TTL, 60);
+  }
 });

@@ -1,3 +1,4 @@
+import { AuthError } from '../../auth/types.ts';
 import { randomId64 } from '../../../base/random.ts';
 import type { Method } from '../../../wire/grpc/server.ts';
 import type {
@@ -27,6 +28,7 @@ const timeCodec = etcd.codec<object>('etcdserverpb.LeaseTimeToLiveResponse');
 const leaseBytes = 1024;
 /** the TTL that LeaseTimeToLive reports for a lease that does not exist */
 const goneTtl = -1;
+const renewTriesMax = 5;
 
 /**
  * The maximum number of renewals that one stream handles at the same time. A client renews all its leases on one
@@ -63,13 +65,21 @@ async function timeToLive(context: MemberContext, request: LeaseTimeToLiveReques
   return context.auth.ask(call, (access) => access.leaseKeys(request.ID, 'read'), act);
 }
 
-async function renew(context: MemberContext, id: bigint, call: Caller): Promise<Loose<LeaseKeepAliveResponse>> {
+async function renew(
+  context: MemberContext,
+  id: bigint,
+  call: Caller,
+  tries = 1,
+): Promise<Loose<LeaseKeepAliveResponse>> {
   // with authentication, the renewal goes through the log, because permissions are checked when entries are applied
   const TTL = context.auth.enabled ? undefined : await context.lessor.renew(id);
   if (TTL !== undefined) return { header: headerOf(context), ID: id, TTL };
   try {
     return withHeader(context, await propose(context, call, { leaseRenew: { id } }, 'user'));
   } catch (error) {
+    // a change of any user or role has overtaken the renewal. The error would end the stream for all its leases
+    const isOvertaken = error instanceof AuthError && error.kind === 'auth-old-revision';
+    if (isOvertaken && tries < renewTriesMax) return renew(context, id, call, tries + 1);
     const gone = error instanceof MvccError && error.kind === 'lease-not-found';
     if (!gone) throw error;
     return { header: headerOf(context), ID: id, TTL: 0 };
