@@ -42,7 +42,7 @@ export const mvccBugs: readonly Bug[] = [
         file: 'store/etcd/member/open-member.ts',
         find: '      leaseEnded: (id) => this.#lessor.ended(id),\n',
         replace: `      leaseEnded: (id) => this.#lessor.ended(id),
-      isCurrent: (id) => this.#lessor.remainingS(id) !== undefined,
+      isCurrent: (id) => this.#lessor.expiresAtMs(id) > this.#platform.clock.monotonicMs(),
 `,
       },
     ],

@@ -57,8 +57,10 @@ void t.test('the leader revokes only expired leases', async (t) => {
   await lessor.check();
   t.strictSame([fixture.revoked, lessor.remainingS(1n), lessor.remainingS(2n)], [[], 0, 55]);
   pass(1);
+  t.equal(lessor.remainingS(1n), 0, 'an expired lease exists until it is revoked, and a client can still renew it');
   await lessor.check();
   t.strictSame(fixture.revoked, ['1 term 3 renewals 0']);
+  lessor.ended(1n);
   t.equal(lessor.remainingS(1n), undefined);
 });
 

@@ -90,12 +90,11 @@ export class Lessor {
     for (const lease of this.#options.leases().values()) this.#restart(lease);
   }
 
-  /** the remaining TTL in whole seconds; undefined if the lease has expired or does not exist */
+  /** the remaining TTL in whole seconds; 0 while an expired lease awaits its revocation; undefined if it is gone */
   remainingS(id: bigint): number | undefined {
     const atMs = this.#expiresAtMs.get(id);
     if (atMs === undefined) return undefined;
-    const leftMs = atMs - this.#options.clock.monotonicMs();
-    return leftMs <= 0 ? undefined : Math.floor(leftMs / 1000);
+    return Math.max(0, Math.floor((atMs - this.#options.clock.monotonicMs()) / 1000));
   }
 
   expiresAtMs(id: bigint): number {
