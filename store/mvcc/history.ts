@@ -77,7 +77,9 @@ export class History {
   eventOf(position: Position): StoreEvent {
     const log = this.#log;
     const kv = log.read(position);
-    const before = kv.modRevision === this.#forgotten ? noPosition : log.previous(position);
+    let before = kv.modRevision === this.#forgotten ? noPosition : log.previous(position);
+    // nested transactions can change a key twice, and no client could read the value in between
+    while (before !== noPosition && log.modRevision(before) === kv.modRevision) before = log.previous(before);
     const prevKv = before === noPosition || log.version(before) === 0 ? undefined : log.read(before);
     return { type: kv.version === 0 ? 1 : 0, kv, prevKv };
   }

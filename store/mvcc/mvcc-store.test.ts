@@ -119,6 +119,19 @@ void t.test('range: bounds, limit, sort, filters, and the fields `count` and `mo
   t.end();
 });
 
+void t.test('the previous value in an event is the one before its transaction', (t) => {
+  const { store } = make();
+  put(store, 'k', 'old');
+  const nested = (op: RequestOp): RequestOp => ({ requestTxn: { compare: [], success: [op], failure: [] } });
+  const changes = [{ requestPut: { key: b('k'), value: b('new') } }, { requestDeleteRange: { key: b('k') } }];
+  store.txn({ compare: [], success: changes.map(nested), failure: [] });
+  t.strictSame(
+    store.commitAt(3)?.events.map(({ prevKv }) => keyName(prevKv!.value)),
+    ['old', 'old'],
+  );
+  t.end();
+});
+
 void t.test('put: the options prevKv, ignoreValue and ignoreLease', (t) => {
   const { store } = make();
   store.leaseGrant(7n, 10);
