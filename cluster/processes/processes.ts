@@ -1,3 +1,4 @@
+import { isSameFile } from '../../base/files/same-file.ts';
 import { maybeReadJson } from '../../base/files/read-json.ts';
 import { makeFolderSync } from '../../base/files/make-folder.ts';
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
@@ -360,6 +361,12 @@ export async function untilGone(pid: number): Promise<void> {
 /** True if a command has begun to stop the component, and its process has not ended yet. */
 export const isStopping = (layout: Layout, component: string): boolean =>
   readRun(layout, component)?.isStopping === true && stateOf(layout, component).pid !== undefined;
+
+/** True if the component still runs, although the cluster's folder has moved since its start. */
+export function hasOutlivedMove(layout: Layout, component: string): boolean {
+  const { runDir = layout.runDir } = readRun(layout, component) ?? {};
+  return runDir !== layout.runDir && !isSameFile(runDir, layout.runDir) && stateOf(layout, component).pid !== undefined;
+}
 
 /** Deletes a component's run record, so that it counts as stopped by a command. */
 export const forgetRun = (layout: Layout, component: string): void =>

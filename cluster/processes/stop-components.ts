@@ -14,6 +14,7 @@ import {
   endRestarts,
   everyComponent,
   forgetRun,
+  hasOutlivedMove,
   isStopping,
   noteEnd,
   stateOf,
@@ -58,11 +59,11 @@ export async function stopComponents(
 }
 
 /**
- * Finishes the stops that an interrupted command has begun. Otherwise those components would count as running, and
- * exit a moment later. The caller must hold the cluster's lock.
+ * Finishes the stops that an interrupted command or a move of the folder has begun. Otherwise those components would
+ * count as running, and exit a moment later or keep using the old path. The caller must hold the cluster's lock.
  */
 export async function finishStops(layout: Layout): Promise<void> {
-  const stopping = everyComponent(layout).filter((name) => isStopping(layout, name));
+  const stopping = everyComponent(layout).filter((name) => isStopping(layout, name) || hasOutlivedMove(layout, name));
   if (stopping.length > 0) await longWaits.during('the components to stop', stopComponents(layout, stopping));
 }
 

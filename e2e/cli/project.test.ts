@@ -191,3 +191,15 @@ void t.test('a project that was moved with cp and rm keeps its files and its mer
   t.notOk(existsSync(at('again', '.kuorum')));
   t.strictSame(readdirSync(at('.local/state/kuorum/clusters')), []);
 });
+
+void t.test('`kuorum up` restarts the components that still run after their folder has moved', async (t) => {
+  mkdirSync(at('here'));
+  describe('here', 'count: 1', `port: ${await freePortBlock(1)}\ndataDir: data`);
+  await runIn('here', 'up --detach');
+  t.teardown(async () => void (await runIn('there', 'down')));
+  await runIn('here', 'pause node-1'); // so that it cannot notice the move
+  renameSync(at('here'), at('there'));
+  await runIn('there', 'up --detach');
+  const { runDir } = JSON.parse(readFileSync(at('there', 'data', 'run', 'node-1.json'), 'utf8'));
+  t.equal(runDir, at('there', 'data', 'run'));
+});
