@@ -48,7 +48,8 @@ function start(test: Test, factory: ControllerFactory) {
     const verbs = ['create', 'update', 'updateStatus', 'patch', 'delete'];
     return { ref, get, ...Object.fromEntries(verbs.map((verb) => [verb, write(verb)])) };
   };
-  const recorder = () => ({ event: () => {} });
+  const reasons: unknown[] = [];
+  const recorder = () => ({ event: (...event: unknown[]) => reasons.push(event[3]) });
   const context = { informers, client: { resource }, settings: defaultSettings, clock, log: silentLog, recorder };
   const controller = factory(context as unknown as ControllerContext);
   controller.start();
@@ -57,7 +58,7 @@ function start(test: Test, factory: ControllerFactory) {
   /** Waits for the running reconciles. Returns the writes since the last call. */
   const takeWrites = () => setImmediate().then(() => writes.splice(0));
   const takeRequests = async (): Promise<string[]> => (await takeWrites()).map(({ request }) => request);
-  return { informers, clock, stored, set, takeWrites, takeRequests };
+  return { informers, clock, stored, set, takeWrites, takeRequests, reasons };
 }
 
 const named = (name: string, more: object = {}) => ({ name, namespace: 'default', uid: name, ...more });
@@ -109,7 +110,7 @@ void t.test('a volume is released if its claim is deleted before it reaches the 
 });
 
 void t.test('a lost request to delete a folder is repeated, and withdrawn if the volume is retained', async (test) => {
-  const { stored, set, takeRequests, takeWrites } = start(test, localVolumeController);
+  const { stored, set, takeRequests, takeWrites, reasons } = start(test, localVolumeController);
   const name = `pvc-${randomUUID()}`;
   const volume = {
     metadata: { name, annotations: { [provisionedBy]: localProvisioner, [selectedNode]: 'n1' } },
@@ -127,6 +128,9 @@ void t.test('a lost request to delete a folder is repeated, and withdrawn if the
   set(nodes, { metadata: { name: 'n1', annotations: { [removalAnnotation(name)]: 'remove' } } });
   const body = { metadata: { annotations: { [removalAnnotation(name)]: null } } };
   test.strictSame((await takeWrites())[0], { request: 'patch nodes', body });
+  set(nodes, { metadata: { name: 'n1', annotations: { [removalAnnotation(name)]: 'removed' } } });
+  await takeWrites();
+  test.strictSame(reasons, ['VolumeDataDeleted'], 'an event says so if the node was faster');
 });
 
 void t.test('a DaemonSet adopts a revision that becomes an orphan after its last sync', async (test) => {

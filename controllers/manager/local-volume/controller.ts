@@ -3,6 +3,7 @@ import type { StorageClass } from '../../../api/types/storage-v1.ts';
 import { selectedNode, storageClassOf } from '../../../api/volumes/binding.ts';
 import { localProvisioner, removalAnnotation, removalsOf } from '../../../api/volumes/local-volumes.ts';
 import { ifFound, isAlreadyExists } from '../../../client/api-errors.ts';
+import type { EventRecorder } from '../../../client/events.ts';
 import { nodes, persistentVolumeClaims, persistentVolumes, storageClasses } from '../../../client/resources.ts';
 import { keyOf, type KubeClient } from '../../../client/types.ts';
 import type { Requeue } from '../../../client/work-queue.ts';
@@ -14,6 +15,8 @@ import { isOurs, planProvision, planRemoval, removerOf } from './plan.ts';
 
 /** The delay before we retry a claim that we could not provision. A retry may succeed, for example on a new node. */
 const refusedRetryMs = 60_000;
+const tooLate =
+  "The node has already deleted this volume's data, because its claim was deleted under the policy Delete";
 
 /** With 'remove', asks the node to delete the volume's folder. With null, removes that request. */
 const markAt = (client: KubeClient, node: string, volume: string, value: 'remove' | null): Promise<unknown> =>
@@ -42,7 +45,10 @@ function forgetNode(client: KubeClient, claim: PersistentVolumeClaim): Promise<u
 const hasWork = (claim: PersistentVolumeClaim): boolean => isOurs(claim) || wantedGrowth(claim) !== undefined;
 
 /** Returns a function that takes the next step in removing a volume and its folder. */
-function volumeRemover({ client, informers }: ControllerContext): (name: string) => Promise<void> {
+function volumeRemover(
+  { client, informers }: ControllerContext,
+  events: EventRecorder,
+): (name: string) => Promise<void> {
   const volumes = informers.informer(persistentVolumes).lister;
   const machines = informers.informer(nodes).lister;
   // If a user deletes a bound volume, it is removed together with its claim. Keep a copy, to delete its folder later.
@@ -67,8 +73,11 @@ function volumeRemover({ client, informers }: ControllerContext): (name: string)
     const remover = removerOf(volume, machines.list());
     if (planRemoval(volume, remover) === 'none') {
       // a user may have rescued the volume, for example with the policy Retain, so withdraw our request
-      for (const node of machines.list())
-        if (node.metadata?.annotations?.[removalAnnotation(name)]) await markAt(client, keyOf(node), name, null);
+      for (const node of machines.list()) {
+        const mark = node.metadata?.annotations?.[removalAnnotation(name)];
+        if (mark === 'removed') events.event(persistentVolumes, volume, 'Warning', 'VolumeDataDeleted', tooLate);
+        if (mark) await markAt(client, keyOf(node), name, null);
+      }
       return;
     }
     // Read the volume from the server before we delete data, because its reclaim policy may have changed.
@@ -86,7 +95,7 @@ export function localVolumeController(context: ControllerContext): Controller {
   const volumes = informers.informer(persistentVolumes).lister;
   const classes = informers.informer(storageClasses).lister;
   const machines = informers.informer(nodes).lister;
-  const remove = volumeRemover(context);
+  const remove = volumeRemover(context, recorder);
   const waitingClaims = (): string[] => claims.list().filter(isOurs).map(keyOf);
 
   async function provision(claim: PersistentVolumeClaim, storageClass: StorageClass): Promise<Requeue> {
