@@ -15,7 +15,7 @@ export function openError(location: string, error: unknown): BackendError {
   // remove the path before matching, because a folder may have a name such as "corruption-test"
   const reason = detail.replaceAll(location, '');
   if (/no space left/i.test(reason)) {
-    const advice = 'no acknowledged write is lost; free space on its file system, then start the member again';
+    const advice = 'no acknowledged write is lost; free space on its file system, then try again';
     return new BackendError('unusable', `cannot open the store ${location}: ${detail}: ${advice}`, { cause: error });
   }
   if (cause?.code === 'LEVEL_CORRUPTION' || /corrupt|checksum|missing files|no such file/i.test(reason)) {

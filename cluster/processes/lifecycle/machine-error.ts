@@ -5,7 +5,10 @@ import { UserError } from '../../../base/user-error.ts';
 
 /** Explanations of the operating system's error codes for files and folders, with the next step for the user. */
 const fileFaults: Readonly<Record<string, readonly [what: string, next: string]>> = {
-  ENOSPC: ['the disk is full', 'Free space there (`df -h` shows how much is left), then try again'],
+  ENOSPC: [
+    'the disk is full',
+    'Free space there (`df -h` shows the free bytes, `df -i` the free inodes), then try again',
+  ],
   EDQUOT: ['the disk quota is exceeded', 'Free space or raise the quota, then try again'],
   EROFS: ['its file system is read-only', 'Mount it read-write, or use another folder'],
   EACCES: ['this user has no access to it', 'Change its owner or mode, or use another folder'],
