@@ -1,6 +1,5 @@
 /** Objects that other API servers or older releases have left in the store. */
 import t from 'tap';
-import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { MemoryEtcd } from '../testing/memory-etcd.ts';
 import { startTestServer } from '../../testing/api-server.ts';
 
@@ -67,7 +66,7 @@ void t.test('writes of an autoscaler in v1 keep its spec and status apart, inclu
     const url = `/apis/autoscaling/${version}/namespaces/default/horizontalpodautoscalers${path}`;
     const answer = await server.admin.request(method, url, { body });
     if (answer.status >= 300) throw new Error(answer.text);
-    return answer.json as KubeObject;
+    return answer.json;
   };
   const plain = { maxReplicas: 5, scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web' } };
   const metrics = [

@@ -8,7 +8,7 @@ export interface CustomEntries {
   readonly entries: readonly ResourceEntry[];
   /** the resources in discovery: those whose CRD has the condition Established */
   readonly discovered: readonly ResourceInfo[];
-  /** the storage versions that are not served. The server deletes a CRD's objects in this version, without conversion */
+  /** the storage versions that are not served. The server deletes objects in them, so it needs no conversion */
   readonly hidden?: readonly ResourceEntry[];
 }
 
