@@ -56,7 +56,7 @@ export class ChangeGate {
   #isClosed = false;
   #closings = 0;
   #cancelOpening: () => void = () => {};
-  #restoredAt = 0;
+  #restoredVersion = 0;
 
   constructor(storages: Storages, catalog: Pick<ResourceCatalog, 'catchUp'>, clock: Clock) {
     this.#storages = storages;
@@ -114,7 +114,7 @@ export class ChangeGate {
       for (const cache of caches) cache.announceProgress();
       await sleep(watchersCatchUpMs, this.#clock);
     }
-    this.#restoredAt = Math.max(this.#restoredAt, version);
+    this.#restoredVersion = Math.max(this.#restoredVersion, version);
     this.#cancelOpening();
     this.#isClosed = false;
   }
@@ -131,6 +131,6 @@ export class ChangeGate {
 
   #hasStaleView({ headers }: RequestContext): boolean {
     const seen = headers[seenVersionHeader];
-    return typeof seen === 'string' && Number(seen) < this.#restoredAt;
+    return typeof seen === 'string' && Number(seen) < this.#restoredVersion;
   }
 }

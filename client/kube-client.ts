@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { systemClock, type Clock } from '../base/clock.ts';
 import { goJson } from '../api/meta/go-text.ts';
-import { omitsManagedFields } from '../api/meta/omit-managed-fields.ts';
+import { omitManagedFieldsParam } from '../api/meta/omit-managed-fields.ts';
 import type { Status } from '../api/types/meta-v1.ts';
 import { messageOf } from './api-errors.ts';
 import { parseJsonLines } from './json-lines.ts';
@@ -227,7 +227,7 @@ const queryKeys = [
   'resourceVersionMatch',
   'allowWatchBookmarks',
   'timeoutSeconds',
-  omitsManagedFields,
+  omitManagedFieldsParam,
 ] as const;
 
 function queryOf(options: WatchOptions, fixed: Record<string, string> = {}): string {

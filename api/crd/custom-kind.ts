@@ -137,7 +137,7 @@ export class CustomKind {
   #coerce(object: JsonObject, refuse: (why: string) => StatusError): { object: JsonObject; unknown: string[] } {
     try {
       const { metadata, unknown } = decodeMetadata(object['metadata'] ?? {});
-      // for custom kinds, only `[{}]` resets the field managers
+      // ignore `managedFields: []`: for custom kinds, only `[{}]` resets the field managers
       if (metadata.managedFields?.length === 0) delete metadata.managedFields;
       const dropped = this.prune(object);
       const inEmbedded: string[] = [];

@@ -1,2 +1,2 @@
 /** Our clients set this query parameter to omit managedFields from lists and watches. kube-apiserver ignores it. */
-export const omitsManagedFields = 'omitManagedFields';
+export const omitManagedFieldsParam = 'omitManagedFields';

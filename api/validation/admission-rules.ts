@@ -31,9 +31,9 @@ const onlyWildcard = (path: string, items: readonly string[], what: string): Fie
 const validateResources = (path: string, resources: readonly string[]): FieldError[] => {
   if (resources.length === 0) return [required(path)];
   const errors: FieldError[] = [];
-  const allOf = new Set<string>();
-  const everywhere = new Set<string>();
-  let plain = false;
+  const withAllSubresources = new Set<string>();
+  const ofAllResources = new Set<string>();
+  let isLastPlainNamed = false;
   for (const [index, resource] of resources.entries()) {
     const at = `${path}[${index}]`;
     if (resource === '') {
@@ -42,21 +42,22 @@ const validateResources = (path: string, resources: readonly string[]): FieldErr
     }
     const slash = resource.indexOf('/');
     if (slash < 0) {
-      plain = resource !== '*';
+      isLastPlainNamed = resource !== '*'; // as in Kubernetes, so ['pods', '*'] is valid
       continue;
     }
     const name = resource.slice(0, slash);
     const sub = resource.slice(slash + 1);
-    if (allOf.has(name)) errors.push(invalid(at, resource, `if '${name}/*' is present, must not specify ${resource}`));
-    if (everywhere.has(sub))
+    if (withAllSubresources.has(name))
+      errors.push(invalid(at, resource, `if '${name}/*' is present, must not specify ${resource}`));
+    if (ofAllResources.has(sub))
       errors.push(invalid(at, resource, `if '*/${sub}' is present, must not specify ${resource}`));
-    if (sub === '*') allOf.add(name);
-    if (name === '*') everywhere.add(sub);
+    if (sub === '*') withAllSubresources.add(name);
+    if (name === '*') ofAllResources.add(sub);
   }
   if (resources.length > 1 && resources.includes('*/*')) {
     errors.push(invalid(path, resources, "if '*/*' is present, must not specify other resources"));
   }
-  if (resources.includes('*') && plain) {
+  if (resources.includes('*') && isLastPlainNamed) {
     errors.push(invalid(path, resources, "if '*' is present, must not specify other resources without subresources"));
   }
   return errors;

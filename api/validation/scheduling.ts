@@ -74,9 +74,8 @@ function validateLabelKeys(
 }
 
 /**
- * Refuses keys that are in both `matchLabelKeys` and the selector.
- * The server may already have merged `matchLabelKeys` into the selector, so a key is refused only if the selector has
- * it twice.
+ * Refuses a key of `matchLabelKeys` that the selector has twice.
+ * Once is allowed, because the server may have merged the key into the selector.
  */
 function validateMergedKeys(keys: readonly string[], selector: LabelSelector | undefined, path: string): FieldError[] {
   const seen = new Set(Object.keys(selector?.matchLabels ?? {}));

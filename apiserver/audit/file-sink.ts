@@ -37,7 +37,7 @@ export interface FileSinkOptions {
 const standardOutput = 1;
 const newline = 0x0a;
 const lockMsMax = 60_000;
-/** how often to wait 1 ms for the reader of a full pipe; after that, writes fail at once until it reads again */
+/** the maximum number of 1 ms waits for a full pipe; after that, writes fail at once until the pipe has room */
 const pipeWaitsMax = 1_000;
 
 /** Appends lines to a file. A full file is rotated to a name such as `audit-2026-01-02T03-04-05.678.log`. */

@@ -1,6 +1,6 @@
 import { lookupTable } from '../../base/lookup-table.ts';
 import { newNotAcceptable } from '../../api/meta/status.ts';
-import { omitsManagedFields } from '../../api/meta/omit-managed-fields.ts';
+import { omitManagedFieldsParam } from '../../api/meta/omit-managed-fields.ts';
 import { parseAccept, acceptsType } from '../request/accept.ts';
 import type { RequestContext } from '../request/request-context.ts';
 
@@ -40,7 +40,7 @@ export function negotiate(ctx: RequestContext, entry?: Typed, hasTables = true):
     const { as, g, v } = range.parameters;
     const mediaType = mediaTypes.find((type) => acceptsType(range, type));
     if (mediaType === undefined) continue;
-    const slim = ctx.query.get(omitsManagedFields) === 'true';
+    const slim = ctx.query.get(omitManagedFieldsParam) === 'true';
     const form = { mediaType, pretty: pretty === 'true' || pretty === '1', slim };
     // Custom resources have no protobuf encoding, except when only their metadata is requested.
     if (as === undefined && mediaType.endsWith('protobuf') && entry?.custom !== undefined) continue;

@@ -79,7 +79,7 @@ export class InternalObjectStore implements ObjectStore {
     return objects;
   }
 
-  /** False if the cache of a custom resource has objects, or is not filled yet. Unlike `list`, this parses nothing. */
+  /** True if the custom resource's cache is ready and empty, or there is no such resource. Parses no object. */
   hasNoCustomObjects(group: string, resource: string): boolean {
     const entry = this.#find(group, resource);
     if (entry?.custom === undefined) return true;

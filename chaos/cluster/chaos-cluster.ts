@@ -192,7 +192,7 @@ export class ChaosCluster {
   }
 
   /** Returns how often `start`, `replace` or `heal` has restarted the replica, which identifies its current process. */
-  runOf(name: string): number {
+  restartCountOf(name: string): number {
     return this.#starts.get(name) ?? 0;
   }
 
@@ -210,7 +210,7 @@ export class ChaosCluster {
   }
 
   /** Undoes `expectEnd`, for a component that did not exit after all. */
-  forgiveEnd(name: string): void {
+  cancelExpectedEnd(name: string): void {
     this.#downByFault.delete(name);
   }
 
@@ -240,14 +240,14 @@ export class ChaosCluster {
   /** Starts a component without waiting for it. The `Sampler` detects when the component is up. */
   start(name: string): void {
     if (this.#closed) return; // a fault may heal after the run was aborted
-    this.#starts.set(name, this.runOf(name) + 1);
+    this.#starts.set(name, this.restartCountOf(name) + 1);
     this.#cluster.launch(name).catch((error: unknown) => this.#progress(`${name} did not start: ${messageOf(error)}`));
     this.#downByFault.delete(name);
   }
 
   /** Starts replicas. In the user's cluster, it works like `kuorum start` and waits until they are ready. */
   async restart(names: readonly string[]): Promise<undefined> {
-    for (const name of names) this.forgiveEnd(name);
+    for (const name of names) this.cancelExpectedEnd(name);
     if (this.network === undefined) await Promise.all(names.map((name) => this.startAndWait(name)));
     else for (const name of names) this.start(name);
     return undefined;
@@ -266,14 +266,14 @@ export class ChaosCluster {
 
   /** Replaces a member whose process and data are gone. Throws the same errors as `kuorum replace`. */
   async replace(name: string): Promise<void> {
-    this.#starts.set(name, this.runOf(name) + 1);
+    this.#starts.set(name, this.restartCountOf(name) + 1);
     await this.#cluster.replace(name);
     this.#downByFault.delete(name);
   }
 
   /** Heals a replica whose data is damaged, as `kuorum start` does, and throws the same errors. */
   async heal(name: string): Promise<void> {
-    this.#starts.set(name, this.runOf(name) + 1);
+    this.#starts.set(name, this.restartCountOf(name) + 1);
     const quiet = (): void => {};
     await healReplicas(this.layout, { withLock: (step) => changeCluster(this.layout.dataDir, step, quiet) });
     this.#downByFault.delete(name);
@@ -364,4 +364,4 @@ const isStopped = (cluster: Cluster): boolean =>
 const clockFile = (layout: Layout, name: string): string => join(layout.runDir, `${name}.clock`);
 
 /** The parts of a cluster that the clients and their checks use. */
-export type LoadedCluster = Pick<ChaosCluster, 'layout' | 'runOf'>;
+export type ClusterUnderLoad = Pick<ChaosCluster, 'layout' | 'restartCountOf'>;

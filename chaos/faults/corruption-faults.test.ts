@@ -10,7 +10,7 @@ async function heal(file: string, outcome: 'exits' | 'answers', looks: number, i
   const cluster = {
     start: () => done.push('started'),
     expectEnd: () => {},
-    forgiveEnd: () => done.push('forgiven'),
+    cancelExpectedEnd: () => done.push('forgiven'),
     isRunning: () => --looks > 0 || outcome === 'answers',
     answers: () => Promise.resolve(looks <= 0),
     logTail: () => `${file} is corrupt at byte 216`,

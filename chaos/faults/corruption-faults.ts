@@ -148,7 +148,7 @@ export async function healDamaged(injection: InjectionContext, file: string, { w
   // a member that runs without the file may already have a sound one of the same name from its leader
   if ((refused || isNeeded) && existsSync(file)) undo();
   if (!refused) {
-    cluster.forgiveEnd(victim);
+    cluster.cancelExpectedEnd(victim);
     return isNeeded ? `${victim} started from ${file} though ${what}` : undefined;
   }
   cluster.start(victim);

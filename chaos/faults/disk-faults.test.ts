@@ -11,7 +11,7 @@ function clusterOf(hits: number, ends: boolean) {
   let armed = false;
   const cluster = {
     expectEnd: () => {},
-    forgiveEnd: () => void done.push('forgiven'),
+    cancelExpectedEnd: () => void done.push('forgiven'),
     faultPoint: (_: string, __: string, terms?: string) => Promise.resolve(void (armed = terms !== undefined)),
     faultHits: () => Promise.resolve(3 + (armed ? hits : 0)),
     ended: () => Promise.resolve(ends),

@@ -13,7 +13,7 @@ export const arm = (
 /** Postpones a fault that never triggered: the member tried no write, for example because it is cut off. */
 async function withdraw(injection: InjectionContext, victim: string, point: string): Promise<never> {
   await arm(injection, victim, point, undefined).catch(() => {});
-  if (injection.cluster.isRunning(victim)) injection.cluster.forgiveEnd(victim);
+  if (injection.cluster.isRunning(victim)) injection.cluster.cancelExpectedEnd(victim);
   throw new NotNowError(`${victim} did not reach ${point}`);
 }
 

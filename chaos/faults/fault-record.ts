@@ -8,7 +8,7 @@ export interface FaultRecord {
   readonly detail: string;
   readonly fromMs: number;
   readonly toMs: number;
-  /** whether the fault was cut short; for a fault of a node, also which pods have moved, and why others could not */
+  /** text for the report: that the fault was cut short, or which pods left a faulty node and why others could not */
   readonly note?: string;
   /** what the cluster did wrong in response to the fault, if anything */
   readonly problem?: string;

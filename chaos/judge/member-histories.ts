@@ -4,7 +4,7 @@ import type { Violation } from '../../check/index.ts';
 import type { HashKVResponse, StatusResponse } from '../../wire/proto/etcd-types.ts';
 import { sleep } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
-import type { LoadedCluster } from '../cluster/chaos-cluster.ts';
+import type { ClusterUnderLoad } from '../cluster/chaos-cluster.ts';
 import { prefix, prefixEnd } from '../load/draw-request.ts';
 import { StoreClient } from '../cluster/store-client.ts';
 import { openWatch } from '../load/watch-stream.ts';
@@ -17,7 +17,7 @@ const readMs = 20_000;
  * Waits until all members have the same revision and compact revision, because only then are their hashes comparable.
  * After a timeout, it reports a problem, and returns the hashes of the members that answer.
  */
-export async function memberStates(cluster: LoadedCluster): Promise<{ states: MemberState[]; problems: string[] }> {
+export async function memberStates(cluster: ClusterUnderLoad): Promise<{ states: MemberState[]; problems: string[] }> {
   const clients = cluster.layout.replicas.map((replica) => new StoreClient(cluster.layout, replica));
   const deadline = performance.now() + convergeMs;
   let problem = '';
@@ -84,7 +84,7 @@ function historyOf(client: StoreClient, from: number, until: number): Promise<Ev
  * during the run, for the keys that the load generator writes.
  */
 export async function checkMemberHistories(
-  cluster: LoadedCluster,
+  cluster: ClusterUnderLoad,
   truth: readonly RevisionRecord[],
   compactRevision: number,
 ): Promise<Violation[]> {

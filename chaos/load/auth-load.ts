@@ -2,7 +2,7 @@ import { sleep } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { Random } from '../../base/random.ts';
 import { describeMember } from '../../cluster/cluster.ts';
-import type { LoadedCluster } from '../cluster/chaos-cluster.ts';
+import type { ClusterUnderLoad } from '../cluster/chaos-cluster.ts';
 import { StoreClient } from '../cluster/store-client.ts';
 import { bytesOf } from '../../check/wire.ts';
 
@@ -15,7 +15,7 @@ const certificateUser = 'kube-apiserver-etcd-client';
 const readWrite = 2;
 
 /** Turns the store's authentication on. Clients with the API servers' certificate keep all permissions. */
-export async function enableAuth({ layout }: LoadedCluster): Promise<void> {
+export async function enableAuth({ layout }: ClusterUnderLoad): Promise<void> {
   const client = new StoreClient(layout, layout.replicas[0]!);
   const call = (method: string, request: object): Promise<object> =>
     client.call(`Auth/${method}`, request, setUpTimeoutMs);
@@ -42,12 +42,12 @@ export class AuthLoadClient {
   readonly problems: string[] = [];
   /** the number of responses that were checked against the user's expected permissions */
   checked = 0;
-  readonly #cluster: LoadedCluster;
+  readonly #cluster: ClusterUnderLoad;
   readonly #random: Random;
   readonly #clients: readonly StoreClient[];
   #token: string | undefined;
 
-  constructor(cluster: LoadedCluster, random: Random) {
+  constructor(cluster: ClusterUnderLoad, random: Random) {
     this.#cluster = cluster;
     this.#random = random;
     this.#clients = cluster.layout.replicas.map((replica) => new StoreClient(cluster.layout, replica));

@@ -1,6 +1,6 @@
 import type { Random } from '../../base/random.ts';
 import { noLease, isWrite, isAnswered, type Outcome, type Request, type Response } from '../../check/history.ts';
-import type { LoadedCluster } from '../cluster/chaos-cluster.ts';
+import type { ClusterUnderLoad } from '../cluster/chaos-cluster.ts';
 import { pause } from '../waits.ts';
 import type { Activity } from './activity.ts';
 import { drawRequest, newMemory, type Memory } from './draw-request.ts';
@@ -11,7 +11,7 @@ import { StoreClient } from '../cluster/store-client.ts';
 import { status } from '@grpc/grpc-js';
 
 export interface LoadContext {
-  readonly cluster: LoadedCluster;
+  readonly cluster: ClusterUnderLoad;
   readonly recorder: Recorder;
   readonly activity: Activity;
   readonly random: Random;
@@ -117,7 +117,7 @@ export class EtcdLoadClient {
     const at = this.#choose();
     const client = this.#clients[at]!;
     const startMs = activity.nowMs();
-    const finish = recorder.begin(this.#memory.client, client.member, cluster.runOf(client.member), request);
+    const finish = recorder.begin(this.#memory.client, client.member, cluster.restartCountOf(client.member), request);
     const outcome = await perform(client, request);
     finish(outcome);
     const answered = isAnswered(outcome);

@@ -3,7 +3,7 @@ import { sleep } from '../../base/clock.ts';
 import type { Random } from '../../base/random.ts';
 import { pollUntil } from '../../base/time/poll-until.ts';
 import type { StatusResponse } from '../../wire/proto/etcd-types.ts';
-import type { LoadedCluster } from '../cluster/chaos-cluster.ts';
+import type { ClusterUnderLoad } from '../cluster/chaos-cluster.ts';
 import { Activity } from './activity.ts';
 import { AuthLoadClient, enableAuth } from './auth-load.ts';
 import { prefix } from './draw-request.ts';
@@ -18,7 +18,7 @@ import { TruthWatch } from './truth-watch.ts';
 import { WatchLoadClient } from './watch-load.ts';
 
 export interface LoadOptions {
-  readonly cluster: LoadedCluster;
+  readonly cluster: ClusterUnderLoad;
   readonly random: Random;
   /** the number of etcd API clients. The Kubernetes API always gets five clients and two watchers */
   readonly clients: number;

@@ -1,6 +1,6 @@
 import { sleep } from '../../base/clock.ts';
 import type { Event, RevisionRecord } from '../../check/history.ts';
-import type { LoadedCluster } from '../cluster/chaos-cluster.ts';
+import type { ClusterUnderLoad } from '../cluster/chaos-cluster.ts';
 import { prefix, prefixEnd } from './draw-request.ts';
 import { StoreClient } from '../cluster/store-client.ts';
 import { openWatch } from './watch-stream.ts';
@@ -16,14 +16,14 @@ const silentMsMax = 3000;
 export class TruthWatch {
   readonly records: RevisionRecord[] = [];
   readonly problems: string[] = [];
-  readonly #cluster: LoadedCluster;
+  readonly #cluster: ClusterUnderLoad;
   readonly #now: () => number;
   #next: number;
   #stopped = false;
   #cancel = (): void => {};
 
   /** `fromRevision` is the first revision to record. `now` reads the history's clock. */
-  constructor(cluster: LoadedCluster, fromRevision: number, now: () => number) {
+  constructor(cluster: ClusterUnderLoad, fromRevision: number, now: () => number) {
     this.#cluster = cluster;
     this.#now = now;
     this.#next = fromRevision;

@@ -131,13 +131,13 @@ export function preemptionCandidates(
   const filter = new PodFilter(pod, view, expected, filters);
   const reasons = new Map<string, number>();
   const found: Candidate[] = [];
-  let isHarmless = false;
-  for (let i = 0; i < nodes.length && !(found.length >= enough && isHarmless); i++) {
+  let hasOneWithinBudgets = false;
+  for (let i = 0; i < nodes.length && !(found.length >= enough && hasOneWithinBudgets); i++) {
     const node = nodes[(startAt + i) % nodes.length] as NodeInfo;
     const outcome = victimsOn(node, pod.pod, filter, view, budgets);
     if (typeof outcome === 'object' && 'victims' in outcome) {
       found.push(outcome);
-      isHarmless ||= outcome.violations === 0;
+      hasOneWithinBudgets ||= outcome.violations === 0;
     } else for (const reason of [outcome].flat()) reasons.set(reason, (reasons.get(reason) ?? 0) + 1);
   }
   return { found, message: unavailableMessage(nodes.length, reasons) };

@@ -9,7 +9,7 @@ export interface Target {
   readonly path: string;
   readonly verbs: readonly string[];
   readonly subresources: readonly string[];
-  readonly valid: readonly object[];
+  readonly examples: readonly object[];
 }
 
 interface Discovery {
@@ -52,7 +52,7 @@ export function targetsOf(
             path,
             verbs: found.verbs,
             subresources: (found.subresources ?? []).map(({ subresource }) => subresource),
-            valid: valid.get(path) ?? [Object.hasOwn(properties, 'spec') ? { spec: {} } : {}],
+            examples: valid.get(path) ?? [Object.hasOwn(properties, 'spec') ? { spec: {} } : {}],
           };
         }),
       ),

@@ -114,7 +114,7 @@ export class RequestSource {
     for (let i = 0; i < 3; i++) random.next();
     const target = pick(random, this.#targets);
     const { group, version, kind } = target;
-    const valid = pick(random, target.valid);
+    const valid = pick(random, target.examples);
     const own = (valid as { metadata?: { name?: string } }).metadata?.name;
     const usual = own !== undefined && namedByContent.has(target.resource) ? own : `f${random.below(3)}`;
     const name = random.below(25) === 0 ? pick(random, hostileNames) : usual;

@@ -16,7 +16,7 @@ const own = loadState(dataDir);
 const starts = new Map<string, number>();
 const cluster = {
   layout: { ...own, replicas: allReplicas(own).slice(own.replicas.length) },
-  runOf: (name: string): number => starts.get(name) ?? 0,
+  restartCountOf: (name: string): number => starts.get(name) ?? 0,
 };
 const load = await Load.start({
   cluster,
@@ -26,7 +26,7 @@ const load = await Load.start({
   auth: false,
 });
 print('the load runs');
-for await (const name of createInterface({ input: process.stdin })) starts.set(name, cluster.runOf(name) + 1);
+for await (const name of createInterface({ input: process.stdin })) starts.set(name, cluster.restartCountOf(name) + 1);
 
 const endMs = load.activity.nowMs();
 const problems = await load.finish();

@@ -6,7 +6,7 @@ import type { Wal } from './wal/wal.ts';
 
 /** once the in-memory log reaches this size, new entries are refused until all committed ones are applied */
 const logBytesMax = 256 * 1024 * 1024;
-/** once this many writes wait for the disk, appends are refused; even the response to an empty one waits there */
+/** once this many writes wait for the disk, appends are refused, even empty ones, whose responses also queue */
 const queuedWritesMax = 10_000;
 
 export interface MessageGateHost {

@@ -19,7 +19,7 @@ export class RecentObjects {
   readonly #log: Log;
   #informers: InformerFactory | undefined;
   #isSynced = false;
-  /** the requests that wait for the first lists. Unlike callbacks on a promise, they are removed when they give up */
+  /** the requests that wait for the first lists. A shared promise would keep aborted requests in memory */
   readonly #requests = new Waiters();
   #cancelIdleTimer = (): void => {};
 

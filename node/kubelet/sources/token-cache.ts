@@ -14,10 +14,8 @@ export interface IssuedToken {
 type Issue = (namespace: string, account: string, options: TokenOptions) => Promise<IssuedToken | undefined>;
 
 interface Kept extends IssuedToken {
-  /** when the token was received, by the wall clock */
-  readonly issuedMs: number;
-  /** the same moment by the monotonic clock */
-  readonly receivedMs: number;
+  readonly receivedWallMs: number;
+  readonly receivedMonotonicMs: number;
 }
 
 /** The maximum number of cached tokens. The pods of one node need fewer than this. */
@@ -54,8 +52,8 @@ export class TokenCache {
    * Returns the token's age by the wall clock or by the monotonic clock, whichever is larger. The API server checks
    * tokens by its own wall clock, and if ours jumps, we cannot know whether the server's has jumped too.
    */
-  #ageMs({ issuedMs, receivedMs }: Kept): number {
-    return Math.max(machineTimeMs(this.#clock) - issuedMs, this.#clock.monotonicMs() - receivedMs);
+  #ageMs({ receivedWallMs, receivedMonotonicMs }: Kept): number {
+    return Math.max(machineTimeMs(this.#clock) - receivedWallMs, this.#clock.monotonicMs() - receivedMonotonicMs);
   }
 
   /**
@@ -64,7 +62,7 @@ export class TokenCache {
    */
   #isOld(kept: Kept): boolean {
     return (
-      kept.issuedMs > machineTimeMs(this.#clock) ||
+      kept.receivedWallMs > machineTimeMs(this.#clock) ||
       this.#ageMs(kept) > Math.min(kept.lifeMs * renewalFraction, ageMsMax)
     );
   }
@@ -78,7 +76,13 @@ export class TokenCache {
   ): Promise<Kept | undefined> {
     try {
       const issued = await this.#ask(namespace, account, options);
-      return issued && { ...issued, issuedMs: machineTimeMs(this.#clock), receivedMs: this.#clock.monotonicMs() };
+      return (
+        issued && {
+          ...issued,
+          receivedWallMs: machineTimeMs(this.#clock),
+          receivedMonotonicMs: this.#clock.monotonicMs(),
+        }
+      );
     } catch (error) {
       if (known !== undefined && this.#ageMs(known) < known.lifeMs) return known;
       throw error;

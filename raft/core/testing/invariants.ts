@@ -192,7 +192,7 @@ export class RaftInvariants {
   #syncLog(member: MemberShadow, view: MemberView): void {
     const { lastIndex } = view;
     if (lastIndex === member.lastIndex && view.termAt(lastIndex) === member.lastTerm) return;
-    const kept = member.agreesTo(view);
+    const kept = member.lastUnchangedIndex(view);
     if (kept < member.lastIndex && view.firstIndex - 1 <= kept) this.#checkMayReplace(member, view, kept);
     member.keepTo(kept, view);
     for (let i = member.lastIndex + 1; i <= lastIndex; i++) member.push(this.#record(view, i, false).term);

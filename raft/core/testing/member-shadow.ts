@@ -48,7 +48,7 @@ export class MemberShadow {
   }
 
   /** Returns the index up to which the member's log is unchanged since the last check. */
-  agreesTo(view: MemberView): LogIndex {
+  lastUnchangedIndex(view: MemberView): LogIndex {
     let index = Math.min(this.lastIndex, view.lastIndex);
     while (index > this.base && view.termAt(index) !== this.#terms[index - this.base - 1]) index--;
     return index;
@@ -57,7 +57,7 @@ export class MemberShadow {
   /** Drops all entries after `index`, and those that were compacted long ago. */
   keepTo(index: LogIndex, view: MemberView): void {
     const viewBase = view.firstIndex - 1;
-    // Forget all terms if a snapshot has replaced the log, or if such a snapshot was lost in a crash.
+    // Forget all terms if the log starts past `index` (after a snapshot), or ends before `base` (a crash lost one).
     if (viewBase > index || index < this.base) {
       this.base = viewBase;
       this.#baseTerm = view.termAt(viewBase) ?? 0;

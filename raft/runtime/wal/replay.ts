@@ -15,7 +15,7 @@ export interface WalState {
 /**
  * Rebuilds the log from its records. Each entry truncates the log at its index and is appended. Example (index@term):
  *
- *     records            entries 1..4@1   mark(cut 2)   entries 4..5@2
+ *     records            entries 1..4@1   snapshot mark with logStart 2   entries 4..5@2
  *     result             3@1 4@2 5@2, after logStart 2
  */
 export class WalReplay {
