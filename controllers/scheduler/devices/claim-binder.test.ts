@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import t from 'tap';
+import { nextTurn } from '../../../base/time/slices.ts';
 import { claimFinalizer } from '../../../api/pods/pod-resource-claims.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { ResourceClaim } from '../../../api/types/resource-v1.ts';
@@ -102,6 +103,7 @@ void t.test('a slow response does not free a device that a later pod has reserve
     return binder.reserve(podInfoOf({ metadata: { uid, namespace: 'default' }, spec }), { node: node('n2') } as never);
   };
   const writing = reserve('first')?.preBind?.(new AbortController().signal);
+  await nextTurn();
   // the watch shows the allocation and then its removal, both before the response
   devices.observe({ ...claimAt('2'), status: { allocation: {} } });
   informers.set(resourceClaims, claimAt('3'));

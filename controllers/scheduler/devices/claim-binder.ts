@@ -1,3 +1,4 @@
+import { OnePerKey } from '../../../base/one-per-key.ts';
 import { deepEqual } from '../../../api/meta/deep-equal.ts';
 import { claimFinalizer, isReservedFor } from '../../../api/pods/pod-resource-claims.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
@@ -29,6 +30,8 @@ export class ClaimBinder implements ReservePlugin {
   readonly #recorderOf: (pod: Pod) => EventRecorder;
   /** the pods that wait for their devices to be allocated or prepared */
   readonly #waiting = new Waiters();
+  /** pods that share a claim write it in turn, or most of them would fail with conflicts */
+  readonly #turns = new OnePerKey();
 
   /** `boundMsOf` returns how long drivers may take to prepare a pod's devices. */
   constructor(
@@ -134,7 +137,9 @@ export class ClaimBinder implements ReservePlugin {
   /** Writes the allocation, if there is a new one, and reserves the claim for the pod. */
   async #write(claim: ResourceClaim, pod: Pod, allocation: AllocationResult | undefined): Promise<ResourceClaim> {
     try {
-      const written = await retryOnConflict(this.#claims, claim, (latest) => this.#writeOnce(latest, pod, allocation));
+      const written = await this.#turns.run(keyOf(claim), () =>
+        retryOnConflict(this.#claims, claim, (latest) => this.#writeOnce(latest, pod, allocation)),
+      );
       if (allocation) this.#devices.wrote(written, allocation);
       return written;
     } catch (error) {

@@ -5,7 +5,7 @@ import { FakeStatus } from '../../../client/testing/fake-store.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { scheduledCluster } from '../testing/scheduled-cluster.ts';
 
-const members = ['a', 'b', 'c', 'd'];
+const members = Array.from({ length: 64 }, (_, i) => `p${i}`).toSorted();
 
 async function scheduleGang(t: Test, failures: number): Promise<void> {
   const nodes = ['n1', 'n2', 'n3'];
@@ -32,6 +32,8 @@ async function scheduleGang(t: Test, failures: number): Promise<void> {
   for (const name of members) store.create(refs.pods, 'default', { metadata: { name }, spec } as never);
 
   await eventually('all pods are bound', () => members.every((name) => get(name).spec?.nodeName), 20_000);
+  if (failures === 0)
+    t.notMatch(JSON.stringify(store.list(refs.events, 'default')), /FailedScheduling/, 'no binding has failed');
   const { status } = store.get(refs.resourceClaims, 'default', 'gpu') as ResourceClaim;
   const pools = status?.allocation?.devices?.results?.map(({ pool }) => pool);
   t.strictSame([...new Set(members.map((name) => get(name).spec?.nodeName))], pools, 'all are on the device’s node');
