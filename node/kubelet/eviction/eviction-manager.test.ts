@@ -27,7 +27,7 @@ void t.test('EvictionManager evicts a pod from a full disk even if removing unus
 const Mi = 2 ** 20;
 const podOf = (name: string, memory = '100Mi', status = {}): Pod => ({
   metadata: { name, uid: name },
-  spec: { containers: [{ name: 'c', resources: { requests: { memory } } }] },
+  spec: { terminationGracePeriodSeconds: 60, containers: [{ name: 'c', resources: { requests: { memory } } }] },
   status,
 });
 
@@ -61,7 +61,7 @@ void t.test('a soft threshold evicts no more pods than it must', async (t) => {
     evictionSoft: { 'memory.available': '500Mi' },
     evictionSoftGracePeriod: { 'memory.available': '10s' },
     evictionMinimumReclaim: { 'memory.available': '500Mi' },
-    evictionMaxPodGracePeriod: 60,
+    evictionMaxPodGracePeriod: 600,
   };
   const victimsAt = (freeMi: number[]) => victimsOf([podOf('a'), podOf('b')], { a: 3000, b: 50 }, freeMi, soft);
   t.strictSame(await victimsAt([490, 900, 900]), [], 'a short dip');

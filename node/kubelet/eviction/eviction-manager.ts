@@ -6,6 +6,7 @@ import { messageOf } from '../../../base/message-of.ts';
 import { keyOf } from '../../../client/types.ts';
 import type { KubeletSettings } from '../configuration/fields.ts';
 import type { Failure } from '../plan/pod-record.ts';
+import { graceMsOf } from '../plan/plan.ts';
 import { allocatedPod } from '../plan/resize.ts';
 import type { Summary } from '../stats/summary-types.ts';
 import { evictionMessage, limitsStorage, storageExcess } from './eviction-messages.ts';
@@ -125,7 +126,8 @@ export class EvictionManager {
     }
     const graceMs = threshold.isSoft ? settings.evictionMaxPodGracePeriod * 1000 : hardEvictionGraceMs;
     log.warn({ pod: keyOf(first.pod), resource }, 'evicting a pod');
-    this.#evicted = { pod: first.pod, graceEndsMs: this.#options.clock.monotonicMs() + graceMs };
+    const graceEndsMs = this.#options.clock.monotonicMs() + Math.min(graceMs, graceMsOf(first.pod));
+    this.#evicted = { pod: first.pod, graceEndsMs };
     const message = evictionMessage(first, threshold, observations);
     evict(first.pod, { reason: 'Evicted', message, graceMs, isDisruption: true }, threshold.signal);
   }
