@@ -1,4 +1,3 @@
-import { isSameFile } from '../../base/files/same-file.ts';
 import { maybeReadJson } from '../../base/files/read-json.ts';
 import { makeFolderSync } from '../../base/files/make-folder.ts';
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
@@ -22,7 +21,7 @@ import { version } from '../../base/version.ts';
 import { spawn } from '../../base/system/spawn.ts';
 import { startFileHashes, type FileHashes } from '../state/config/start-files.ts';
 import { ownBuild, ownProgram } from '../../base/own-program.ts';
-import { undefinedIfMissing } from '../../base/files/is-missing.ts';
+import { isMissing, undefinedIfMissing } from '../../base/files/is-missing.ts';
 import { undefinedUnlessShortage } from '../../base/system/shortage.ts';
 
 /**
@@ -365,7 +364,7 @@ export const isStopping = (layout: Layout, component: string): boolean =>
 /** True if the component still runs, although the cluster's folder has moved since its start. */
 export function hasOutlivedMove(layout: Layout, component: string): boolean {
   const { runDir = layout.runDir } = readRun(layout, component) ?? {};
-  return runDir !== layout.runDir && !isSameFile(runDir, layout.runDir) && stateOf(layout, component).pid !== undefined;
+  return runDir !== layout.runDir && isMissing(runDir) && stateOf(layout, component).pid !== undefined;
 }
 
 /** Deletes a component's run record, so that it counts as stopped by a command. */
