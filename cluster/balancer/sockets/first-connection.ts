@@ -35,7 +35,8 @@ export class FirstConnection {
             return;
           }
           isOver = true;
-          this.#lastNode = route.node;
+          // each node keeps its own session affinity, so a request for one node must not move the other requests
+          if (routes.length > 1) this.#lastNode = route.node;
           cancel();
           resolve(socket);
         } catch (error) {
