@@ -1,5 +1,5 @@
 import { conditionOf } from '../../../api/meta/conditions.ts';
-import { restartPolicyOf, isSidecar } from '../../../api/pods/restart-policy.ts';
+import { restartPolicyOf, restartsAllContainers, isSidecar } from '../../../api/pods/restart-policy.ts';
 import type { Container, ContainerStateTerminated, ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
 import { counted } from '../../../base/text/counted.ts';
 import { ageText } from '../age.ts';
@@ -249,6 +249,10 @@ function lastExitCause(own: PodContainer): Cause {
   // the kubelet drops frequent events, so an event from an earlier run still counts, unless the exit code shows a crash
   const hasCrashedSince = msBetween(killed?.lastAt, startedAt) > 0 && !stopCodes.includes(exitCode);
   if (probe && !hasCrashedSince) return { ...probe, log };
+  if (restartsAllContainers(container, exitCode)) {
+    const why = `${subject} ended with exit code ${exitCode}, which matches its rule RestartAllContainers.${restarts}`;
+    return warning('restarts all its containers', why, 'Its last log lines usually name the reason.', { log });
+  }
   if (exitCode === 0) {
     const why = `${subject} finished without an error, but it should keep running.${restarts}`;
     return bad(
@@ -314,7 +318,9 @@ export function containerCause(own: PodContainer): Cause | undefined {
   if (running !== undefined) return runningCause(own);
   if (imageReasons.has(reason))
     return imageCause(pod, container.image ?? '', `${path}.image`, `${reason}: ${message}`, cluster);
-  if (reason === 'CrashLoopBackOff') return exitCause(own);
+  const hasRestartedAll =
+    reason === 'RestartingAllContainers' && restartsAllContainers(container, lastExitOf(status).exitCode ?? 0);
+  if (reason === 'CrashLoopBackOff' || hasRestartedAll) return exitCause(own);
   if (reason === 'PostStartHookError') return hookCause(own, message);
   if (reason.endsWith('Error')) return startCause(own, message || reason);
   if (terminated === undefined) {

@@ -154,6 +154,21 @@ const cases: readonly Case[] = [
     what: 'exits right after it starts',
   },
   {
+    name: 'an exit that restarts all containers',
+    state: waiting('RestartingAllContainers'),
+    container: {
+      restartPolicy: 'Never',
+      restartPolicyRules: [{ action: 'RestartAllContainers', exitCodes: { operator: 'In', values: [88] } }],
+    },
+    last: ended(88),
+    what: 'restarts all its containers',
+  },
+  {
+    name: 'a shared claim on a full node',
+    pod: pending('0/4 nodes are available: 1 Insufficient cpu, 3 resourceclaim not available on the node.'),
+    what: 'cannot start: its ResourceClaim ties it to a node that has too little room',
+  },
+  {
     name: 'a program that needs more memory than it may use',
     ...crashing,
     container: { resources: { limits: { memory: '64Mi' } } },

@@ -43,6 +43,12 @@ export function refusalText(reason: string): string {
  */
 const lateRules: readonly Rule[] = [
   [
+    /Insufficient .*resourceclaim not available on the node/,
+    'its ResourceClaim ties it to a node that has too little room',
+    'Pods that share a claim need a node that reaches its devices. Lower their requests, or give each pod its own claim.',
+    'spec.resourceClaims',
+  ],
+  [
     /cannot allocate all claims|resourceclaim|device class/i,
     'no node has the devices that it claims',
     guess('Check its ResourceClaim, the DeviceClass, and that the driver publishes ResourceSlices.'),
