@@ -11,7 +11,7 @@ import type { GroupProbe, PlannedPod } from './group-preemption.ts';
 import { DraftPlacement, type DraftPlacementOptions } from './draft-placement.ts';
 import type { Nominations } from '../nominations.ts';
 import { PodFilter } from '../pod-filter.ts';
-import { minCountOf } from '../cache/pod-groups.ts';
+import { groupKeyOf, minCountOf } from '../cache/pod-groups.ts';
 import type { Profile } from '../profile.ts';
 
 /** One attempt to schedule a PodGroup. */
@@ -116,12 +116,13 @@ export class GroupPlacement implements GroupProbe {
 
   /**
    * Returns the options for choosing a pod's node.
-   * Assumed pods are left out of the nominations, or they would count twice.
+   * It ignores the nominations of the pod's own group. Those pods count once they are placed: a nominated pod counts
+   * only on the node being checked, so every node would seem to break a spread constraint.
    */
   #choiceFor({ pod }: PodInfo): ChooseOptions {
-    const { cache, nominations, random } = this.#options;
+    const { nominations, random } = this.#options;
     const { profile, startAt } = this.#attempt;
-    const expected = nominations.before(pod).filter(({ info }) => !cache.isAssumed(info.pod.metadata?.uid ?? ''));
+    const expected = nominations.before(pod).filter(({ info }) => groupKeyOf(info.pod) !== groupKeyOf(pod));
     return { ...profile, random, startAt, expected, nominated: nominations.nodeOf(pod) };
   }
 }

@@ -151,3 +151,25 @@ void t.test('the pods of a gang get their nominated nodes', async (t) => {
   await eventually('both are bound', () => bound().length === 2);
   t.strictSame([get('a').spec?.nodeName, get('b').spec?.nodeName], ['n2', 'n2']);
 });
+
+void t.test('the nominations of a gang do not break its own spread constraint', async (t) => {
+  const { group, bound, store } = await start(t, 'n1', 'n2');
+  const labels = { app: 'gang' };
+  const topologySpreadConstraints = [
+    {
+      maxSkew: 1,
+      topologyKey: 'kubernetes.io/hostname',
+      whenUnsatisfiable: 'DoNotSchedule',
+      labelSelector: { matchLabels: labels },
+    },
+  ];
+  const spec = { containers: [{ name: 'c' }], schedulingGroup: { podGroupName: 'gang' }, topologySpreadConstraints };
+  for (const [i, nominatedNodeName] of ['n1', 'n1', 'n2', 'n2'].entries())
+    store.create(pods, 'default', { metadata: { name: `p${i}`, labels }, spec, status: { nominatedNodeName } } as Pod);
+  store.create(pods, 'default', {
+    metadata: { name: 'low' },
+    spec: { containers: [], nodeName: 'n1', priority: -1 },
+  } as Pod);
+  group('gang', 4);
+  await t.resolves(eventually('the gang is bound', () => bound().length === 5, 20_000));
+});
