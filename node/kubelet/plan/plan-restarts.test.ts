@@ -213,3 +213,23 @@ void t.test("a sidecar's exit restarts all containers only if the pod's work was
   }
   t.end();
 });
+
+void t.test('a container that the kubelet replaces, as for a new image, does not restart all containers', (t) => {
+  const own = container('s', { restartPolicy: 'Always', restartPolicyRules: [on('RestartAllContainers', 143)] });
+  const both = pod({ containers: [own, container('c')] });
+  const stopped = [found('s', exited, { exitCode: 143 }), found('c', running)];
+  t.strictSame(next(both, observed(stopped), { replaced: new Set(['s-0']) }).actions.map(text), ['start s/1']);
+  const again = found('s', running, { metadata: { name: 's', attempt: 1 } });
+  t.strictSame(next(both, observed([again, ...stopped])).actions, [], 'nor does it after a restart of the kubelet');
+  t.end();
+});
+
+void t.test('a container that has ended reports the resources of a later resize', (t) => {
+  const withCpu = (cpu: string) => pod({ containers: [container('c', { resources: { requests: { cpu } } })] });
+  const allocated = withCpu('100m');
+  const more = { allocated, resources: new Map([['c-0', { requests: { cpu: '800m' } }]]) };
+  const cpuIn = (state: number) =>
+    statusOf(allocated, observed([found('c', state)]), more).containerStatuses?.[0]?.allocatedResources?.['cpu'];
+  t.strictSame([cpuIn(running), cpuIn(exited)], ['800m', '100m']);
+  t.end();
+});

@@ -318,7 +318,7 @@ function mountFirst({ pod, record, nowMs }: PlanInput, next: Plan): Plan {
 export function plan(input: PlanInput): Plan {
   const { pod, observed, record } = input;
   if (record.startsAnew) return { actions: [{ type: 'start-anew' }], wakeAtMs: Infinity, finished: false };
-  const round = currentRound(pod, observed);
+  const round = currentRound(input);
   const sandbox = usableSandbox(pod, observed);
   const next = sandbox ? planContainers(input, sandbox.id, round) : planSandbox(input, round);
   return mountFirst(input, next);

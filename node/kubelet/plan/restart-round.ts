@@ -3,6 +3,7 @@ import { mayRestartAllContainers, restartsAllContainers, restartsOnExit } from '
 import type { Container, Pod } from '../../../api/types/core-v1.ts';
 import { containerState } from '../../cri/types.ts';
 import { isExited, newestOf, type ObservedContainer, type ObservedPod } from './observed-pod.ts';
+import type { PodRecord } from './pod-record.ts';
 
 /**
  * The exit of one container may trigger a restart of all containers of its pod in place: https://kep.k8s.io/5532
@@ -31,13 +32,21 @@ function wasOverBefore({ spec }: Pod, observed: ObservedPod, other: ObservedCont
   return hasFailed || (spec?.containers ?? []).every((container) => finalCodeOf(container) !== undefined);
 }
 
-/** Returns the current round. Ephemeral containers do not count. */
-export function currentRound(pod: Pod, observed: ObservedPod): number {
+interface RoundInput {
+  readonly pod: Pod;
+  readonly observed: ObservedPod;
+  readonly record: Pick<PodRecord, 'replaced'>;
+}
+
+/** Returns the current round. Ephemeral containers do not count, nor does a run that the kubelet replaces. */
+export function currentRound({ pod, observed, record }: RoundInput): number {
   if (!mayRestartAllContainers(pod.spec)) return 0;
   const rounds = observed.containers.map((found) => {
     const container = containerNamed(pod, found.metadata.name);
     if (container === undefined) return 0;
-    const endsRound = found.state === containerState.exited && restartsAllContainers(container, found.exitCode);
+    const isReplaced = record.replaced.has(found.id) || newestOf(observed, container.name) !== found;
+    const endsRound =
+      !isReplaced && found.state === containerState.exited && restartsAllContainers(container, found.exitCode);
     return roundOf(found) + (endsRound && !wasOverBefore(pod, observed, found) ? 1 : 0);
   });
   return Math.max(0, ...rounds);

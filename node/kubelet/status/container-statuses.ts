@@ -1,3 +1,4 @@
+import { containerNamed } from '../../../api/pods/containers.ts';
 import { isSidecar } from '../../../api/pods/restart-policy.ts';
 import type {
   Container,
@@ -33,6 +34,7 @@ export interface StatusInput {
     | 'startTime'
     | 'startHooks'
     | 'replaced'
+    | 'allocated'
     | 'resources'
     | 'podResources'
     | 'resizePending'
@@ -113,7 +115,7 @@ function stateOf(
     return { state: waitingState(input, container), lastState };
   if (!isExited(found)) return { state: { running: { startedAt: timeOf(found.startedAt) } }, lastState };
   const ended: ContainerState = { terminated: terminated(found, input) };
-  if (!ending && roundOf(found) < currentRound(input.pod, observed)) {
+  if (!ending && roundOf(found) < currentRound(input)) {
     return { state: { waiting: { reason: restartingAll, message: restartingAllMessage } }, lastState: ended };
   }
   // a container that could not start counts as crashed, and gets the same back-off
@@ -148,7 +150,9 @@ function statusOf(input: StatusInput, container: Container): ContainerStatus {
   const probes = found ? input.probes(found.id) : undefined;
   const running = state.running !== undefined && found !== undefined && isRunning(found);
   const done = isInit && !isSidecar(container);
-  const resources = found && resourcesNow(input, container, found);
+  // a container that does not run needs no resize, and may never start again to get its new resources
+  const allocated = found && isExited(found) ? containerNamed(input.record.allocated ?? {}, container.name) : undefined;
+  const resources = allocated?.resources ?? (found && resourcesNow(input, container, found));
   return {
     name: container.name,
     state,
@@ -180,7 +184,7 @@ function ephemeralStatusOf(input: StatusInput, container: Container): ContainerS
 export function isInitialized(input: StatusInput): boolean {
   const { pod, observed } = input;
   const sandbox = observed.sandboxes[0];
-  const round = currentRound(pod, observed);
+  const round = currentRound(input);
   if (pod.spec?.containers.some(({ name }) => newestOfRound(observed, round, name, sandbox?.id))) return true;
   if (pod.spec?.containers.every((container) => finalStatusOfLost(input, container))) return true;
   const last = pod.spec?.initContainers?.at(-1);

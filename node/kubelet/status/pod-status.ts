@@ -104,10 +104,10 @@ const isResizing = (input: Pick<StatusInput, 'pod' | 'observed' | 'record'>): bo
   });
 
 /** This condition is True while all containers restart because an exit matched a `RestartAllContainers` rule. */
-function allContainersRestarting({ pod, observed }: StatusInput, phase: string): Verdict {
+function allContainersRestarting({ pod, observed, record }: StatusInput, phase: string): Verdict {
   if (phase === 'Succeeded') return { status: 'False', reason: 'PodCompleted' };
   if (phase === 'Failed') return { status: 'False', reason: 'PodFailed' };
-  const round = currentRound(pod, observed);
+  const round = currentRound({ pod, observed, record });
   const own = mainAndInit(pod.spec);
   if (round === 0 || own.some(({ name }) => newestOfRound(observed, round, name))) return { status: 'False' };
   const message = 'container exited with restart policy rule';
