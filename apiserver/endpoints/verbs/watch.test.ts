@@ -254,3 +254,17 @@ void t.test('a selector over the initial objects lets other work run, and loses 
   t.strictSame(brief(seen), ['ADDED b', 'ADDED e', 'ADDED g']);
   t.ok(slices.calls.length >= 6);
 });
+
+void t.test('a quiet watch repeats its bookmark every minute', async (t) => {
+  const server = await startTestServer();
+  t.teardown(() => server.stop());
+  const create = async (name: string) => (await server.admin.request('POST', path, { body: configMap(name) })).json;
+  const from = (await create('a')).metadata?.resourceVersion;
+  await create('b');
+  const { every } = { ...systemClock };
+  t.capture(systemClock, 'every', (ms: number, action: () => void) => every(ms === 60_000 ? 20 : ms, action));
+  const query = `watch=true&timeoutSeconds=30&allowWatchBookmarks=true&resourceVersion=${from}&labelSelector=no`;
+  const types: string[] = [];
+  for await (const { type } of server.admin.watch(`${path}?${query}`)) if (types.push(type) === 3) break;
+  t.strictSame(types, ['BOOKMARK', 'BOOKMARK', 'BOOKMARK']);
+});

@@ -158,10 +158,10 @@ function run(
   const prefix = listPrefix(request);
   let bookmarked = after;
 
-  const bookmark = (): void => {
+  const bookmark = (since = bookmarked): void => {
     // All events up to the cache's revision are already queued, so the client gets them before the bookmark.
     const { revision } = cache;
-    if (!options.allowWatchBookmarks || revision <= bookmarked) return;
+    if (!options.allowWatchBookmarks || revision <= since) return;
     bookmarked = revision;
     stream.push(() => frames.bookmark(revision, false));
   };
@@ -180,7 +180,7 @@ function run(
     close();
     stream.end();
   };
-  const unsubscribe = cache.subscribe({ event: onEvent, progress: bookmark, reset }, watchedKey(request));
+  const unsubscribe = cache.subscribe({ event: onEvent, progress: () => bookmark(), reset }, watchedKey(request));
   const secondsMin = services.watchSecondsMin ?? watchTimeoutSecondsMin;
   const seconds = options.timeoutSeconds || secondsMin * (1 + systemRandom.next()) || Infinity;
   const cancelTimeout = services.clock.after(seconds * 1000, () => {
@@ -188,7 +188,8 @@ function run(
     close();
     stream.end();
   });
-  const cancelBookmarks = services.clock.every(bookmarkPeriodMs, bookmark);
+  // repeat a bookmark even if nothing has changed, because clients such as kopf take a silent watch for broken
+  const cancelBookmarks = services.clock.every(bookmarkPeriodMs, () => bookmark(after));
   for (const event of missed) onEvent(event);
   left.addEventListener('abort', () => {
     close();
