@@ -1,4 +1,5 @@
 import t, { type Test } from 'tap';
+import { eventually } from '../testing/eventually.ts';
 import type { KubeObject } from '../api/meta/kube-object.ts';
 import { sleep } from '../base/clock.ts';
 import { seededRandom, type Random } from '../base/random.ts';
@@ -42,10 +43,10 @@ async function startLagging(t: Test, etcd: MemoryEtcd, lagging: RegExp) {
       });
     },
   };
-  const { admin, stop } = await startTestServer({ ca, etcdClient, serviceAccounts: { signingKey } });
-  t.teardown(stop);
+  const server = await startTestServer({ ca, etcdClient, serviceAccounts: { signingKey } });
+  t.teardown(server.stop);
   faults.isLagging = true;
-  return { admin, faults, flush: () => flushes.forEach((flush) => flush()) };
+  return { admin: server.admin, server, faults, flush: () => flushes.forEach((flush) => flush()) };
 }
 
 const none = /^$/;
@@ -155,6 +156,21 @@ void t.test('a token is for the current service account and bound object', async
     const { status } = await (collection === accounts ? mint(b, {}, uid) : mint(b, { boundObjectRef }));
     t.equal(status, 201, collection);
   }
+});
+
+void t.test('a namespace admin can bind a role that was just created through another server', async (t) => {
+  const etcd = new MemoryEtcd();
+  const { admin } = await startLagging(t, etcd, none);
+  const lagging = await startLagging(t, etcd, /\/roles\//);
+  const rbac = '/apis/rbac.authorization.k8s.io/v1/namespaces/default';
+  const binding = (kind: string, name: string) => ({
+    body: { metadata: { name }, roleRef: { kind, name }, subjects: [{ kind: 'User', name: 'ann' }] },
+  });
+  await admin.request('POST', `${rbac}/rolebindings`, binding('ClusterRole', 'admin'));
+  const ann = await lagging.server.clientFor('CN=ann');
+  await eventually('ann is an admin', async () => (await ann.request('GET', `${rbac}/roles`)).status === 200);
+  await admin.request('POST', `${rbac}/roles`, { body: { metadata: { name: 'new' }, rules: [] } });
+  t.equal((await ann.request('POST', `${rbac}/rolebindings`, binding('Role', 'new'))).status, 201);
 });
 
 void t.test('a namespace accepts objects as soon as it is created again', async (t) => {

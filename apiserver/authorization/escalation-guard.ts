@@ -66,8 +66,12 @@ export class EscalationGuard {
   /** Throws Forbidden if the user may not write this role or binding. `previous` is the old object on an update. */
   async check(user: User, info: RequestInfo, object: KubeObject, previous?: KubeObject): Promise<void> {
     if (info.group !== rbacGroup || user.groups.includes(privilegedGroup)) return;
-    if (roles.has(info.resource)) await this.#checkRole(user, info, object, previous);
-    else if (bindings.has(info.resource)) await this.#checkBinding(user, info, object, previous);
+    const check = async (): Promise<void> => {
+      if (roles.has(info.resource)) await this.#checkRole(user, info, object, previous);
+      else if (bindings.has(info.resource)) await this.#checkBinding(user, info, object, previous);
+    };
+    // a client may have just written a role through another API server, so never refuse because of a cache
+    await check().catch(() => this.#options.policy.catchUp().then(check));
   }
 
   async #checkRole(user: User, info: RequestInfo, object: KubeObject, previous?: KubeObject): Promise<void> {

@@ -19,6 +19,8 @@ export interface PolicyReader {
 /** Provides a new reader of the current policy for each authorization decision. */
 export interface PolicySource {
   current(): PolicyReader;
+  /** after this, a new reader sees all acknowledged writes, unless the caches are far behind */
+  catchUp(): Promise<void>;
 }
 
 const bootstrapOf = (kind: string, namespace?: string): KubeObject[] =>
@@ -102,6 +104,11 @@ export class StoredPolicySource implements PolicySource {
 
   current(): PolicyReader {
     return new StoredPolicy((resource, kind, namespace) => this.#list(resource, kind, namespace));
+  }
+
+  async catchUp(): Promise<void> {
+    const resources = ['roles', 'rolebindings', 'clusterroles', 'clusterrolebindings'];
+    await Promise.all(resources.map(async (resource) => this.#store.catchUp?.(rbacGroup, resource)));
   }
 
   async #list(resource: string, kind: string, namespace?: string): Promise<readonly unknown[]> {

@@ -93,6 +93,10 @@ export class InternalObjectStore implements ObjectStore {
     );
   }
 
+  catchUp(group: string, resource: string): Promise<boolean> {
+    return this.#services().storageOf(this.#entry(group, resource)).reader.catchUp();
+  }
+
   /** Lists with a consistent read, so the result includes all acknowledged writes. Metadata is parsed on access. */
   async listNow(group: string, resource: string): Promise<readonly WithMetadata[]> {
     const entry = this.#entry(group, resource);

@@ -20,6 +20,8 @@ export interface ObjectStore {
   getCached(group: string, resource: string, namespace: string, name: string): KubeObject | undefined;
   /** like `get`, but the result includes all acknowledged writes */
   getNow(group: string, resource: string, namespace: string, name: string): Promise<KubeObject | undefined>;
+  /** waits a short time until the watch cache has all acknowledged writes */
+  catchUp?(group: string, resource: string): Promise<unknown>;
   /** returns the resource of a built-in or custom kind */
   infoOfKind?(group: string, version: string, kind: string): ResourceInfo | undefined;
   /** creates the object if the name is free, and returns whether it did */
