@@ -261,7 +261,7 @@ void t.test('a quiet watch repeats its bookmark every minute', async (t) => {
   const create = async (name: string) => (await server.admin.request('POST', path, { body: configMap(name) })).json;
   const from = (await create('a')).metadata?.resourceVersion;
   await create('b');
-  const { every } = { ...systemClock };
+  const every = systemClock.every.bind(systemClock);
   t.capture(systemClock, 'every', (ms: number, action: () => void) => every(ms === 60_000 ? 20 : ms, action));
   const query = `watch=true&timeoutSeconds=30&allowWatchBookmarks=true&resourceVersion=${from}&labelSelector=no`;
   const types: string[] = [];
