@@ -45,6 +45,7 @@ export function serviceDialer(first: Layout): DialService {
         ? running.slice(0, attemptsMax).map((node) => routeThrough(node, node.name, `${node.name} is not running`))
         : // try the stopped nodes, because pods may still run while their kubelet is down
           nodes.slice(0, attemptsMax).map((node) => routeThrough(node, 'nodes', 'no node runs')),
+      owner === undefined, // each node has its own session affinity, so a request for one must not move the others
     );
   };
 }

@@ -21,7 +21,7 @@ void t.test('FirstConnection skips nodes that fail or hang, and remembers the on
   sockets.push(await connections.dial([dead, silent, works]));
   t.strictSame(tried.splice(0), ['works']);
   const named = way('named', () => dial({ host: '127.0.0.1', port }));
-  sockets.push(await connections.dial([named]), await connections.dial([named, works]));
+  sockets.push(await connections.dial([named], false), await connections.dial([named, works]));
   t.strictSame(tried, ['named', 'works'], 'a connection to one node does not change the choice');
   for (const socket of sockets) socket.destroy();
   server.close();

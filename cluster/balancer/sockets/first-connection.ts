@@ -21,7 +21,7 @@ const timeoutMs = 1000;
 export class FirstConnection {
   #lastNode = '';
 
-  dial(routes: readonly NodeRoute[]): Promise<Socket> {
+  dial(routes: readonly NodeRoute[], remembers = true): Promise<Socket> {
     const rest = routes.toSorted((a, b) => Number(b.node === this.#lastNode) - Number(a.node === this.#lastNode));
     return new Promise((resolve, reject) => {
       const failures = new Map<NodeRoute, unknown>();
@@ -35,8 +35,7 @@ export class FirstConnection {
             return;
           }
           isOver = true;
-          // each node keeps its own session affinity, so a request for one node must not move the other requests
-          if (routes.length > 1) this.#lastNode = route.node;
+          if (remembers) this.#lastNode = route.node;
           cancel();
           resolve(socket);
         } catch (error) {
