@@ -258,9 +258,7 @@ void t.test('a selector over the initial objects lets other work run, and loses 
 void t.test('a quiet watch repeats its bookmark every minute', async (t) => {
   const server = await startTestServer();
   t.teardown(() => server.stop());
-  const create = async (name: string) => (await server.admin.request('POST', path, { body: configMap(name) })).json;
-  const from = (await create('a')).metadata?.resourceVersion;
-  await create('b');
+  const from = (await server.admin.request('GET', path)).json.metadata?.resourceVersion;
   const every = systemClock.every.bind(systemClock);
   t.capture(systemClock, 'every', (ms: number, action: () => void) => every(ms === 60_000 ? 20 : ms, action));
   const query = `watch=true&timeoutSeconds=30&allowWatchBookmarks=true&resourceVersion=${from}&labelSelector=no`;

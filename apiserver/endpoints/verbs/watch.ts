@@ -189,7 +189,7 @@ function run(
     stream.end();
   });
   // repeat a bookmark even if nothing has changed, because clients such as kopf take a silent watch for broken
-  const cancelBookmarks = services.clock.every(bookmarkPeriodMs, () => bookmark(after));
+  const cancelBookmarks = services.clock.every(bookmarkPeriodMs, () => bookmark(after - 1));
   for (const event of missed) onEvent(event);
   left.addEventListener('abort', () => {
     close();
