@@ -249,9 +249,9 @@ function lastExitCause(own: PodContainer): Cause {
   // the kubelet drops frequent events, so an event from an earlier run still counts, unless the exit code shows a crash
   const hasCrashedSince = msBetween(killed?.lastAt, startedAt) > 0 && !stopCodes.includes(exitCode);
   if (probe && !hasCrashedSince) return { ...probe, log };
-  if (restartsAllContainers(container, exitCode)) {
+  if (hasRestartedAll(own)) {
     const why = `${subject} ended with exit code ${exitCode}, which matches its rule RestartAllContainers.${restarts}`;
-    return warning('restarts all its containers', why, 'Its last log lines usually name the reason.', { log });
+    return bad('restarts all its containers', why, 'Its last log lines usually name the reason.', { log });
   }
   if (exitCode === 0) {
     const why = `${subject} finished without an error, but it should keep running.${restarts}`;
@@ -269,6 +269,12 @@ function lastExitCause(own: PodContainer): Cause {
     log,
     isVague: true,
   });
+}
+
+/** True if the container's last exit matches its rule RestartAllContainers. The kubelet kills the others, with 137. */
+function hasRestartedAll({ container, status }: PodContainer): boolean {
+  const { exitCode = 0, reason } = lastExitOf(status);
+  return (exitCode !== 137 || reason === 'OOMKilled') && restartsAllContainers(container, exitCode);
 }
 
 function runningCause(own: PodContainer): Cause | undefined {
@@ -318,9 +324,8 @@ export function containerCause(own: PodContainer): Cause | undefined {
   if (running !== undefined) return runningCause(own);
   if (imageReasons.has(reason))
     return imageCause(pod, container.image ?? '', `${path}.image`, `${reason}: ${message}`, cluster);
-  const hasRestartedAll =
-    reason === 'RestartingAllContainers' && restartsAllContainers(container, lastExitOf(status).exitCode ?? 0);
-  if (reason === 'CrashLoopBackOff' || hasRestartedAll) return exitCause(own);
+  if (reason === 'CrashLoopBackOff' || (reason === 'RestartingAllContainers' && hasRestartedAll(own)))
+    return exitCause(own);
   if (reason === 'PostStartHookError') return hookCause(own, message);
   if (reason.endsWith('Error')) return startCause(own, message || reason);
   if (terminated === undefined) {

@@ -165,7 +165,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'a shared claim on a full node',
-    pod: pending('0/4 nodes are available: 1 Insufficient cpu, 3 resourceclaim not available on the node.'),
+    pod: pending('0/4 nodes are available: 1 resourceclaim not available on the node, 3 Insufficient cpu.'),
     what: 'cannot start: its ResourceClaim ties it to a node that has too little room',
   },
   {

@@ -43,9 +43,9 @@ export function refusalText(reason: string): string {
  */
 const lateRules: readonly Rule[] = [
   [
-    /Insufficient .*resourceclaim not available on the node/,
+    /^(?=.*Insufficient ).*resourceclaim not available on the node/,
     'its ResourceClaim ties it to a node that has too little room',
-    'Pods that share a claim need a node that reaches its devices. Lower their requests, or give each pod its own claim.',
+    guess('Lower the requests of the pods that share the claim, or give each pod its own claim.'),
     'spec.resourceClaims',
   ],
   [
