@@ -254,7 +254,8 @@ export class PodWorkers {
     // a pod can also be resized before it has containers
     const needsRoom = isResizing || requestsMore(pod, record.allocated ?? pod);
     const pending = needsRoom && !isPodFinished(pod) ? resizePending(pod, others()) : undefined;
-    if (pending === undefined) record.allocated = pod; // before any await, so that no other pod takes the same room
+    // allocate before any await, so that no other pod takes the same room
+    if (pending === undefined && !isPodFinished(pod)) record.allocated = pod;
     if (!isResizing) record.resizeFailure = undefined;
     record.resizePending = pending ?? (isResizing ? await memoryInUse(input, observed, cri) : undefined);
     if (record.resizePending === undefined) record.checked = pod;
