@@ -299,6 +299,6 @@ void t.test('a custom resource with several versions', async (t) => {
     t.equal((await admin.request('PATCH', name, change)).status, 200);
     await eventually('v2 is gone', async () => (await admin.request('GET', path('v2'))).status === 404);
     await admin.request('DELETE', name);
-    await eventually('the CRD is gone', async () => (await admin.request('GET', name)).status === 404, 20_000);
+    await eventually('the CRD is gone', async () => (await admin.request('GET', name)).status === 404);
   });
 });

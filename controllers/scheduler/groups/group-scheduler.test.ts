@@ -171,5 +171,5 @@ void t.test('the nominations of a gang do not break its own spread constraint', 
     spec: { containers: [], nodeName: 'n1', priority: -1 },
   } as Pod);
   group('gang', 4);
-  await t.resolves(eventually('the gang is bound', () => bound().length === 5, 20_000));
+  await t.resolves(eventually('the gang is bound', () => bound().length === 5));
 });

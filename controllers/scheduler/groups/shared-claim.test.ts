@@ -31,7 +31,7 @@ async function scheduleGang(t: Test, failures: number): Promise<void> {
   };
   for (const name of members) store.create(refs.pods, 'default', { metadata: { name }, spec } as never);
 
-  await eventually('all pods are bound', () => members.every((name) => get(name).spec?.nodeName), 20_000);
+  await eventually('all pods are bound', () => members.every((name) => get(name).spec?.nodeName));
   if (failures === 0)
     t.notMatch(JSON.stringify(store.list(refs.events, 'default')), /FailedScheduling/, 'no binding has failed');
   const { status } = store.get(refs.resourceClaims, 'default', 'gpu') as ResourceClaim;
