@@ -114,8 +114,8 @@ export const watchBugs: readonly Bug[] = [
     edits: [
       {
         file: 'store/mvcc/history.ts',
-        find: 'const before = kv.modRevision === this.#forgotten ? noPosition',
-        replace: 'const before = kv.modRevision === this.#forgotten || kv.version === 0 ? noPosition',
+        find: 'let before = kv.modRevision === this.#forgotten ? noPosition',
+        replace: 'let before = kv.modRevision === this.#forgotten || kv.version === 0 ? noPosition',
       },
     ],
   },
