@@ -1,4 +1,4 @@
-import { readFile, rename } from 'node:fs/promises';
+import { readdir, readFile, readlink, realpath, rename } from 'node:fs/promises';
 import t from 'tap';
 import { systemClock } from '../../../base/clock.ts';
 import { seededRandom } from '../../../base/random.ts';
@@ -70,4 +70,16 @@ void t.test('a log has only whole entries, wherever the disk fills up', { skip: 
     lines.filter((line) => !/^\S+ stdout F x*\.$/.test(line)),
     [],
   );
+});
+
+void t.test('a closed log leaves no file open', { skip: process.platform !== 'linux' && 'needs /proc' }, async (t) => {
+  const path = `${t.testdir()}/0.log`;
+  const log = new ContainerLog(path, clock);
+  await log.open();
+  await Promise.all([log.close(), log.reopen()]);
+  await log.reopen();
+  await log.write('stdout', Buffer.from('late\n'));
+  const targets = (await readdir('/proc/self/fd')).map((fd) => readlink(`/proc/self/fd/${fd}`).catch(() => ''));
+  t.notOk((await Promise.all(targets)).includes(await realpath(path)));
+  t.match(await readFile(path, 'utf8'), /F late\n$/);
 });

@@ -68,6 +68,7 @@ export class ContainerLog {
   readonly #clock: Clock;
   readonly #entries = { stdout: new LogEntries('stdout'), stderr: new LogEntries('stderr') };
   #file: FileHandle | undefined;
+  #isClosed = false;
   #last: Promise<void> = Promise.resolve();
 
   /** If `path` is '', the output is discarded. */
@@ -90,8 +91,7 @@ export class ContainerLog {
   /** Starts a new file at the same path, after the old one was renamed. */
   reopen(): Promise<void> {
     return this.#next(async () => {
-      await this.#file?.close();
-      this.#file = undefined;
+      await this.#closeFile();
       if (this.#path !== '') await this.#opened();
     });
   }
@@ -101,10 +101,8 @@ export class ContainerLog {
     try {
       await this.#append([...this.#entries.stdout.end(time), ...this.#entries.stderr.end(time)]);
     } finally {
-      await this.#next(async () => {
-        await this.#file?.close();
-        this.#file = undefined;
-      });
+      this.#isClosed = true;
+      await this.#next(async () => {});
     }
   }
 
@@ -120,9 +118,21 @@ export class ContainerLog {
     return this.#file;
   }
 
-  /** Runs a step after the earlier ones. A failed step rejects only its own promise; later steps still run. */
+  async #closeFile(): Promise<void> {
+    const file = this.#file;
+    this.#file = undefined;
+    await file?.close();
+  }
+
+  /**
+   * Runs a step after the earlier ones. A failed step rejects only its own promise; later steps still run.
+   * After `close`, no step leaves the file open: a rotation can still arrive, and a leaked handle ends the process.
+   */
   #next(step: () => Promise<void>): Promise<void> {
-    this.#last = this.#last.catch(() => {}).then(step);
+    this.#last = this.#last
+      .catch(() => {})
+      .then(step)
+      .finally(() => (this.#isClosed ? this.#closeFile() : undefined));
     return this.#last;
   }
 }
