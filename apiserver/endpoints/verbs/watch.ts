@@ -158,10 +158,10 @@ function run(
   const prefix = listPrefix(request);
   let bookmarked = after;
 
-  const bookmark = (since = bookmarked): void => {
+  const bookmark = (revisionMin = bookmarked + 1): void => {
     // All events up to the cache's revision are already queued, so the client gets them before the bookmark.
     const { revision } = cache;
-    if (!options.allowWatchBookmarks || revision <= since) return;
+    if (!options.allowWatchBookmarks || revision < revisionMin) return;
     bookmarked = revision;
     stream.push(() => frames.bookmark(revision, false));
   };
@@ -189,7 +189,7 @@ function run(
     stream.end();
   });
   // repeat a bookmark even if nothing has changed, because clients such as kopf take a silent watch for broken
-  const cancelBookmarks = services.clock.every(bookmarkPeriodMs, () => bookmark(after - 1));
+  const cancelBookmarks = services.clock.every(bookmarkPeriodMs, () => bookmark(after));
   for (const event of missed) onEvent(event);
   left.addEventListener('abort', () => {
     close();

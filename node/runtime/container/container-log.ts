@@ -102,7 +102,7 @@ export class ContainerLog {
       await this.#append([...this.#entries.stdout.end(time), ...this.#entries.stderr.end(time)]);
     } finally {
       this.#isClosed = true;
-      await this.#next(async () => {});
+      await this.#next(() => this.#closeFile());
     }
   }
 
