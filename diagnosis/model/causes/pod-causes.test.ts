@@ -164,7 +164,12 @@ const cases: readonly Case[] = [
     what: 'restarts all its containers',
   },
   {
-    name: 'a shared claim on a full node',
+    name: 'a shared claim on one full node',
+    pod: pending('0/4 nodes are available: 1 Insufficient cpu, 3 resourceclaim not available on the node.'),
+    what: 'cannot start: its ResourceClaim ties it to a node that has too little room',
+  },
+  {
+    name: 'a shared claim on several full nodes',
     pod: pending('0/4 nodes are available: 1 resourceclaim not available on the node, 3 Insufficient cpu.'),
     what: 'cannot start: its ResourceClaim ties it to a node that has too little room',
   },
