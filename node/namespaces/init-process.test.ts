@@ -1,9 +1,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
-import { processStartOf } from '../../base/system/process-table.ts';
+import { hasProc, processStartOf } from '../../base/system/process-table.ts';
 import { mountMissing, smallDisk } from '../../testing/small-disk.ts';
 import { within } from '../../testing/within.ts';
 import { InitProcess, serve } from './init-process.ts';
@@ -26,6 +26,21 @@ void t.test('run fails instead of waiting forever if the disk has no room for th
     await once(child, 'exit');
   }
 });
+
+void t.test(
+  'run reads the PID again if its read overlapped the write',
+  { skip: !hasProc && 'needs /proc' },
+  async (t) => {
+    const init = new InitProcess(join(t.testdir(), 'init'));
+    // the first line written is what such a read returns
+    init.prepare(`exec 3<>commands; : >ready; read -r name <&3; cat <&3 >/dev/null &
+pid=$!; echo " \${pid#?}" >$name.pid; sleep 0.2; echo $! >$name.pid; wait`);
+    const child = spawn('sh', ['./first.sh'], { cwd: init.folder, stdio: 'ignore', detached: true });
+    t.teardown(() => void process.kill(-child.pid!, 'SIGKILL'));
+    await init.begun({ watcher: child.pid ?? 0, pid: () => child.pid });
+    t.equal(await init.run('a', ''), Number(readFileSync(join(init.folder, 'a.pid'), 'utf8')));
+  },
+);
 
 void t.test('prepare and kill do not take an unreadable record for an ended init process', async (t) => {
   const init = new InitProcess(t.testdir({ ready: '' }));

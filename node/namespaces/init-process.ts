@@ -117,8 +117,17 @@ export class InitProcess {
   /** Returns the PID, in our PID namespace, of a program that `run` started. Undefined if the program has ended. */
   runningOf(name: string): number | undefined {
     const { pid } = this;
+    if (pid === undefined) return undefined;
+    const own = this.#savedPidOf(name);
+    return own === undefined ? undefined : childOf(pid, own);
+  }
+
+  /** Returns the PID that the init process saved for a program, or undefined if it has not saved one yet. */
+  #savedPidOf(name: string): number | undefined {
     const file = join(this.folder, `${name}.pid`);
-    return pid !== undefined && existsSync(file) ? childOf(pid, Number(readFileSync(file, 'utf8'))) : undefined;
+    const text = existsSync(file) ? readFileSync(file, 'utf8') : '';
+    // a read during the write can return the placeholder, followed by the PID without its first digit
+    return /^\d+\n$/.test(text) ? Number(text) : undefined;
   }
 
   /**
@@ -141,8 +150,8 @@ export class InitProcess {
     writeSync(commands, `${name}\n`);
     closeSync(commands);
     for (;;) {
-      const answer = existsSync(`${path}.pid`) ? readFileSync(`${path}.pid`, 'utf8') : '';
-      if (answer.endsWith('\n')) return childOf(pid, Number(answer));
+      const own = this.#savedPidOf(name);
+      if (own !== undefined) return childOf(pid, own);
       if (this.#readPid() === undefined) throw new Error('the init process has ended');
       await sleep(pollMs);
     }
