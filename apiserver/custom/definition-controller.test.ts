@@ -103,6 +103,22 @@ void t.test('a clean-up that waits for a finalizer backs off, and deletes each o
   await eventually('the definition is gone', async () => (await admin.request('GET', path)).status === 404);
 });
 
+void t.test('a clean-up that fails shows its error in a condition, which retries leave alone', async (t) => {
+  const { admin, path } = await withDefinition(t);
+  const { prototype } = InternalObjectStore;
+  const lists = t.capture(prototype, 'listNow', () => Promise.reject(new Error(`down ${lists.calls.length}`)));
+  const updates = t.capture(prototype, 'update', Reflect.get(prototype, 'update'));
+  await admin.request('DELETE', path);
+  await eventually('three rounds have run', () => lists.calls.length >= 3);
+  t.match(
+    (await admin.request('GET', path)).text,
+    /"could not delete all instances: down 0","reason":"InstanceDeletionFailed"/,
+  );
+  t.equal(updates.calls.length, 2);
+  lists.restore();
+  await eventually('the definition is gone', async () => (await admin.request('GET', path)).status === 404);
+});
+
 void t.test('an object is refused if its definition is deleted during admission', async (t) => {
   const { admin, remove } = await withDefinition(t);
   const validate = Reflect.get(AdmissionChain.prototype, 'validate');

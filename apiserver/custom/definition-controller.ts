@@ -7,6 +7,7 @@ import pLimit from 'p-limit';
 import { isConditionTrue, conditionOf } from '../../api/meta/conditions.ts';
 import { rfc3339, sleep, type Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
+import { messageOf } from '../../base/message-of.ts';
 import { isWarningDue } from '../../base/is-warning-due.ts';
 import { backoffMs } from '../../base/time/backoff-ms.ts';
 import { StatusError } from '../../api/meta/status.ts';
@@ -46,6 +47,9 @@ export interface DefinitionControllerOptions {
 
 const pluralOf = ({ spec, status }: CustomResourceDefinition): string =>
   status?.acceptedNames?.plural ?? spec.names.plural;
+
+/** True if the error only means that the definition has changed or is gone. */
+const isOutdated = (error: unknown): boolean => error instanceof StatusError && [404, 409].includes(error.code);
 
 const othersOfGroup = (
   definition: CustomResourceDefinition,
@@ -136,9 +140,9 @@ export class DefinitionController {
     return attempts;
   }
 
-  /** Logs an error, less and less often. Returns false if it only means that the definition has changed or is gone. */
+  /** Logs an error, less and less often. Returns false if it needs no retry. */
   #report({ metadata }: CustomResourceDefinition, error: unknown, attempts: number): boolean {
-    if (error instanceof StatusError && (error.code === 404 || error.code === 409)) return false;
+    if (isOutdated(error)) return false;
     const text = 'could not update the status of a custom resource definition; trying again';
     const level = isWarningDue(attempts) ? 'warn' : 'debug';
     this.#options.log[level]({ name: metadata?.name, err: error }, text);
@@ -236,8 +240,17 @@ export class DefinitionController {
     let ended = { reason: 'NeverEstablished', message: 'resource was never established' };
     if (isConditionTrue(definition, 'Established')) {
       const progress = { reason: 'InstanceDeletionInProgress', message: 'CustomResource deletion is in progress' };
-      await this.#markTerminating(definition, { status: 'True', ...progress }, now);
-      if ((await this.#deleteInstances(definition, gatePass)) > 0) return;
+      const failure = 'InstanceDeletionFailed';
+      // Keep the first error until a round succeeds. Each change of the condition would end the back-off.
+      const hasFailed = conditionOf(definition, 'Terminating')?.reason === failure;
+      const mark = (state: typeof progress) => this.#markTerminating(definition, { status: 'True', ...state }, now);
+      if (!hasFailed) await mark(progress);
+      const left = await this.#deleteInstances(definition, gatePass).catch(async (error: unknown) => {
+        const message = `could not delete all instances: ${messageOf(error)}`;
+        if (!hasFailed && !isOutdated(error)) await mark({ reason: failure, message });
+        throw error;
+      });
+      if (left > 0) return hasFailed ? mark(progress) : undefined;
       ended = { reason: 'InstanceDeletionCompleted', message: 'removed all instances' };
     }
     await this.#markTerminating(definition, { status: 'False', ...ended }, now);
