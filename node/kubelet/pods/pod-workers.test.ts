@@ -7,7 +7,7 @@ import { pods } from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { containerState, sandboxState } from '../../cri/types.ts';
 import { startNode } from '../testing/node.ts';
-import { container, found } from '../testing/pods.ts';
+import { container, found, passingProbes } from '../testing/pods.ts';
 import { PodActions } from './pod-actions.ts';
 import { PodWorkers } from './pod-workers.ts';
 
@@ -72,6 +72,30 @@ void t.test('an eviction or a node shutdown ends a pod without waiting for its i
   await eventually('the pull begins', () => pulled.length > 0);
   workers.disrupt('u', { reason: 'Evicted', message: '', graceMs: 0, isDisruption: true });
   await eventually('the pod ends', () => workers.hasEnded('u'));
+});
+
+void t.test('during an image pull, the status follows the other containers, and their end ends the pod', async (t) => {
+  const sandbox = { id: 's', state: sandboxState.ready as number, metadata: { attempt: 0 }, annotations: {} };
+  const app = { ...found('c', containerState.running) };
+  const probed = { ...passingProbes };
+  let pulls = 0;
+  const call = async (method: string) => {
+    if (method === 'StopPodSandbox') sandbox.state = sandboxState.notReady;
+    if (method === 'PullImage' && ++pulls > 0) return longPull(t)();
+    return { items: [sandbox], status: sandbox, timestamp: 1, containersStatuses: [{ ...app }] };
+  };
+  const probes = { watch: () => {}, forget: () => {}, results: () => probed };
+  const { workers, stored } = runPod(t, 'app', longPull(t), { cri: { call }, probes });
+  const ephemeralContainers = [{ name: 'debug', image: 'large' }];
+  workers.set({ ...stored.pod, spec: { containers: [container('c')], ephemeralContainers, restartPolicy: 'Never' } });
+  const isReady = () => workers.withLatestStatus(stored.pod).status?.containerStatuses?.[0]?.ready;
+  await eventually('the pull begins', () => pulls > 0);
+  t.equal(isReady(), true);
+  probed.ready = false;
+  await eventually('the container is not ready', () => isReady() === false);
+  app.state = containerState.exited;
+  await eventually('the pod ends', () => workers.hasEnded('u'));
+  t.equal(pulls, 1);
 });
 
 void t.test('a pod that is evicted before its admission ends', async (t) => {

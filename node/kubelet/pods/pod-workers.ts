@@ -9,6 +9,7 @@ import { keyOf } from '../../../client/types.ts';
 import { WorkQueue } from '../../../client/work-queue.ts';
 import type { CriClient } from '../../cri/client.ts';
 import { simulatedBecauseAnnotation } from '../../simulator/simulated-process.ts';
+import { atMost } from '../at-most.ts';
 import { checkArrivedImages } from '../images/arrived-images.ts';
 import { isExited, observePod, withEndTimes, type ObservedPod } from '../plan/observed-pod.ts';
 import type { Action, Plan } from '../plan/actions.ts';
@@ -53,6 +54,7 @@ const workers = 256;
 const orphanGraceMs = 2000;
 /** How often to retry a pending resize, because other pods may have freed resources. */
 const resizeRetryMs = 10_000;
+const slowStartReportMs = 2000;
 
 /**
  * Brings each pod to its desired state step by step: it observes the runtime, reports the status, plans, and acts.
@@ -302,9 +304,33 @@ export class PodWorkers {
     const { actions } = this.#options;
     for (const action of next.actions) {
       if (action.type === 'stop-container') actions.stopInBackground(record, action);
-      else await actions.perform(record, observed, action);
+      else if (action.type !== 'start-container') await actions.perform(record, observed, action);
+      else await this.#reportDuring(actions.perform(record, observed, action), record, observed, action.container.name);
     }
     if (next.actions.some((action: Action) => action.type !== 'stop-container')) this.#queue.add(record.uid);
+  }
+
+  /** Waits for a container's start, and keeps the status of the others current, because a pull can take minutes. */
+  async #reportDuring(start: Promise<void>, record: PodRecord, before: ObservedPod, name: string): Promise<void> {
+    const { cri, clock, log } = this.#options;
+    const report = async (pod: Pod): Promise<void> => {
+      const { sandboxes, containers } = await observePod(cri, record.uid);
+      // hide the new container: its postStart hook is not recorded yet, so it could seem ready
+      const others = containers.filter(
+        ({ id, metadata }) => metadata.name !== name || before.containers.some((each) => each.id === id),
+      );
+      const observed = withEndTimes({ sandboxes, containers: others }, this.#times.of(record.uid), clock);
+      watchProbes(this.#options, record, observed);
+      const status = podStatus(await this.#statusInput(record, pod, observed, false));
+      if (isPodFinished({ status })) record.termination.abort(); // the next sync ends the pod
+      if (record.termination.signal.aborted) return;
+      record.status = status;
+      await this.#reporter.report(record, pod, status);
+    };
+    while (!(await atMost(slowStartReportMs, start, clock)) && record.pod) {
+      await report(record.pod).catch((err: unknown) => log.debug({ uid: record.uid, err }, 'could not read a pod'));
+    }
+    await start;
   }
 
   /** Stops the pod. If it is being deleted, removes it from the API server and from memory once no container runs. */

@@ -96,7 +96,7 @@ export function apiPodSources(client: KubeClient, services: Informer<Service>, c
         : '';
     },
     services: (namespace) => services.lister.list(namespace),
-    servicesKnown: () => atMost(firstListMsMax, services.synced(), clock),
+    servicesKnown: async () => void (await atMost(firstListMsMax, services.synced(), clock)),
     token: tokens.get,
     async trustBundles({ name, signerName }) {
       const fieldSelector = name === undefined ? `spec.signerName=${signerName}` : `metadata.name=${name}`;
