@@ -1,7 +1,8 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import t from 'tap';
-import { runProgram } from './run-program.ts';
+import { within } from '../../testing/within.ts';
+import { ProgramStarter, runProgram } from './run-program.ts';
 
 void t.test('programs run at the same time, each with its own output', async (t) => {
   const args = ["it's", 'a "b"\nc', '$HOME', 'ü'];
@@ -16,6 +17,18 @@ void t.test('programs run at the same time, each with its own output', async (t)
   t.equal(all[3]?.length, 3500);
   t.equal(all[4], '');
 });
+
+for (const shell of ['/bin/sh', 'bash']) {
+  void t.test(`with ${shell}, outputs of many lines do not interleave`, async (t) => {
+    const starter = new ProgramStarter(shell);
+    const lengths = Array.from({ length: 60 }, (_, i) => 800 + i);
+    const runs = lengths.map((length) => starter.run(['sh', '-c', `sleep 0.3; seq ${length}`], {}));
+    t.strictSame(
+      await within(Promise.all(runs), 'all programs answer', 30_000),
+      lengths.map((length) => ({ code: 0, output: Array.from({ length }, (_, i) => i + 1).join('\n') })),
+    );
+  });
+}
 
 void t.test('a failed program causes an error with its output', async (t) => {
   await t.rejects(runProgram(['sh', '-c', 'echo oops >&2; exit 3']), { message: 'sh: oops' });

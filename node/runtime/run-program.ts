@@ -13,6 +13,9 @@ export interface ProgramOptions {
 /** Output is truncated to this size, because all programs share one pipe, on which larger writes could interleave. */
 const outputBytesMax = 3500;
 
+/** bash writes each line separately, so answers could interleave. There, this command puts \x01 for each newline. */
+const joinLines = `[ -z "$BASH_VERSION" ] || { text=\${text:0:${outputBytesMax}}; text=\${text//$'\\n'/$'\\1'}; }`;
+
 interface Waiting {
   readonly resolve: (answer: { readonly code: number; readonly output: string }) => void;
   readonly reject: (error: Error) => void;
@@ -22,10 +25,15 @@ interface Waiting {
  * Starts programs through a long-lived shell, which forks much faster than this large process. That matters because
  * starting a pod runs a dozen programs.
  */
-class ProgramStarter {
+export class ProgramStarter {
+  readonly #shellPath: string;
   readonly #waiting = new Map<number, Waiting>();
   #shell: ChildProcess | undefined;
   #next = 0;
+
+  constructor(shellPath = '/bin/sh') {
+    this.#shellPath = shellPath;
+  }
 
   run(
     argv: readonly string[],
@@ -35,7 +43,7 @@ class ProgramStarter {
     const command = `cd ${shellQuote(cwd)} && ${argv.map(shellQuote).join(' ')}${isSilent ? ' >/dev/null 2>&1' : ''}`;
     const source = input === undefined ? '' : `printf %s ${shellQuote(input)} | `;
     const from = input === undefined ? ' </dev/null' : '';
-    const answer = `printf '%s %s %.${outputBytesMax}s\\0' ${id} $? "$text"`;
+    const answer = `code=$?; ${joinLines}; printf '%s %s %.${outputBytesMax}s\\0' ${id} $code "$text"`;
     return new Promise((resolve, reject) => {
       this.#waiting.set(id, { resolve, reject });
       // `jobs` clears finished programs from the shell's job table
@@ -47,7 +55,7 @@ class ProgramStarter {
   #running(): ChildProcess {
     if (this.#shell !== undefined) return this.#shell;
     const env = { LC_ALL: 'C', SHELL: '/bin/sh', PATH: searchPath(), ...mountEnvironment };
-    const shell = spawn('/bin/sh', ['-s'], { stdio: ['pipe', 'pipe', 'ignore'], env });
+    const shell = spawn(this.#shellPath, ['-s'], { stdio: ['pipe', 'pipe', 'ignore'], env });
     let text = '';
     shell.stdout.setEncoding('latin1').on('data', (chunk: string) => {
       const answers = (text + chunk).split('\0');
@@ -69,7 +77,7 @@ class ProgramStarter {
     const [, id = '', code = '', output = ''] = /^(\d+) (\d+) ([^]*)$/.exec(answer) ?? [];
     const waiting = this.#waiting.get(Number(id));
     this.#waiting.delete(Number(id));
-    waiting?.resolve({ code: Number(code), output: Buffer.from(output, 'latin1').toString() });
+    waiting?.resolve({ code: Number(code), output: Buffer.from(output.replaceAll('\x01', '\n'), 'latin1').toString() });
     this.#hold();
   }
 
