@@ -248,3 +248,11 @@ void t.test('an exit code is saved even if the disk fills up after the start', {
   fill();
   t.hasStrict(await started.ended, { code: 7, isLost: false });
 });
+
+void t.test('a start waits for the PID if its file is still empty', async (t) => {
+  const command = ['sh', '-c', ': >pid; sleep 0.2; echo 4242 >pid'];
+  const log = new ContainerLog('', systemClock);
+  const started = await SupervisedProcess.start({ folder: t.testdir(), command, log, onLogError: () => {} } as never);
+  t.equal(started.pid, 4242);
+  await started.ended;
+});

@@ -182,8 +182,11 @@ async function untilStarted(folder: string, isOver: () => boolean): Promise<bool
   const over = new AbortController();
   const cancel = systemClock.every(pollMs, () => isOver() && over.abort());
   await waitForFile(folder, ['pid', 'exit'], over.signal).finally(cancel);
-  if (existsSync(join(folder, 'pid'))) return true;
-  if (existsSync(join(folder, 'seen'))) markSeen(folder);
+  const has = (name: string): boolean => existsSync(join(folder, name));
+  // crun creates the file before it writes the PID
+  while (has('pid') && (await numberIn(join(folder, 'pid'))) === 0 && !has('exit') && !isOver()) await sleep(5);
+  if (has('pid')) return true;
+  if (has('seen')) markSeen(folder);
   return false;
 }
 
