@@ -20,7 +20,9 @@ export function procStat(pid: number): Record<'state' | 'parent' | 'group' | 'st
   if (stat === '') return undefined;
   // the command name before the fields can contain spaces and brackets
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  return { state: fields[0] ?? '', parent: fields[1] ?? '', group: fields[2] ?? '', started: fields[19] ?? '0' };
+  // the state is the main thread's. Until the other threads have ended too, the process holds its ports and files
+  const state = fields[0] === 'Z' && Number(fields[17]) > 1 ? 'R' : (fields[0] ?? '');
+  return { state, parent: fields[1] ?? '', group: fields[2] ?? '', started: fields[19] ?? '0' };
 }
 
 function ps(pid: number, column: string): string | undefined {
