@@ -1,5 +1,4 @@
 import { sleep, systemClock } from '../../base/clock.ts';
-import { processStateOf } from '../../base/system/process-table.ts';
 import { UserError } from '../../base/user-error.ts';
 import { plainName } from '../state/layout/component-names.ts';
 import type { Layout } from '../state/layout/layout.ts';
@@ -38,21 +37,18 @@ export async function killComponent(layout: Layout, component: string, kubeletOn
   return pid;
 }
 
-async function signalAll(layout: Layout, component: string, signal: 'SIGSTOP' | 'SIGCONT'): Promise<number> {
+async function signalAll(layout: Layout, component: string, signal: 'STOP' | 'CONT'): Promise<number> {
   const node = ownInitOf(layout, component);
-  if (node.pid === undefined) return signalComponent(layout, component, signal);
+  if (node.pid === undefined) return signalComponent(layout, component, `SIG${signal}`);
   const pid = stateOf(layout, component).pid ?? node.pid;
-  // inside the node's namespaces, a signal to PID -1 reaches all processes except init, whichever user owns them
-  const sender = await node.run('signal', `kill -${signal.slice('SIG'.length)} -1`);
-  // `run` only starts the script. Stop waiting if a concurrent pause has stopped it
-  if (sender !== undefined) while (processStateOf(sender) === 'running') await sleep(5);
+  await node.signalOthers(signal);
   return pid;
 }
 
 export const pauseComponent = (layout: Layout, component: string): Promise<number> =>
-  signalAll(layout, component, 'SIGSTOP');
+  signalAll(layout, component, 'STOP');
 export const resumeComponent = (layout: Layout, component: string): Promise<number> =>
-  signalAll(layout, component, 'SIGCONT');
+  signalAll(layout, component, 'CONT');
 
 /**
  * Tells a replica to stop its controllers and API server. SIGWINCH is harmless if it arrives before the handler is

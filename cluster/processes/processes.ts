@@ -335,7 +335,8 @@ export function isStoppedByCommand(layout: Layout): boolean {
 export function hasCrashed(layout: Layout, component: string): boolean {
   if (stateOf(layout, component).state !== 'stopped') return false;
   const run = readRun(layout, component);
-  return run !== undefined && run.killed !== true && run.isStopping !== true && run.damage === undefined;
+  if (run === undefined || run.killed === true || run.isStopping === true || run.damage !== undefined) return false;
+  return stateOf(layout, component).state === 'stopped'; // the record may be that of a new start
 }
 
 const reasonLines = 50;

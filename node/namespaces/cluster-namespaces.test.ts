@@ -100,7 +100,13 @@ void t.test(
 
     await ask(first, inCgroups('mkdir "$each/left"'));
     const pid = (await first.run('sleep', 'exec sleep 1000')) ?? 0;
-    await first.run('pause', 'kill -STOP -1');
+    for (let i = 0; i < 10; i++) {
+      await Promise.all([first.signalOthers('STOP'), first.signalOthers('STOP')]);
+      await first.signalOthers('CONT');
+      await ask(first, ':');
+      t.equal(processStateOf(pid), 'running', 'a resume ends two concurrent pauses');
+    }
+    await first.signalOthers('STOP');
     await eventually('the process is paused', () => processStateOf(pid) === 'paused');
     await first.kill();
     t.equal(processStateOf(pid), 'gone', 'killing a node ends its processes');

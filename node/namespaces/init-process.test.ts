@@ -42,6 +42,15 @@ pid=$!; echo " \${pid#?}" >$name.pid; sleep 0.2; echo $! >$name.pid; wait`);
   },
 );
 
+void t.test('begun waits for the PID, and records none if the launcher has ended', async (t) => {
+  const init = new InitProcess(t.testdir({ ready: '' }));
+  await t.rejects(init.begun({ watcher: 0, pid: () => 1 }), /exited during startup/);
+  t.equal(init.pid, undefined);
+  const answers = [undefined, 0, process.pid];
+  await init.begun({ watcher: process.pid, pid: () => answers.shift() });
+  t.equal(init.pid, process.pid);
+});
+
 void t.test('prepare and kill do not take an unreadable record for an ended init process', async (t) => {
   const init = new InitProcess(t.testdir({ ready: '' }));
   const record = join(init.folder, 'first.json');

@@ -1,4 +1,5 @@
 import { execFileSync } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import {
   closeSync,
   constants,
@@ -105,13 +106,13 @@ export class InitProcess {
 
   /** Resolves when the process accepts commands. */
   async begun({ watcher, pid: find }: Launched): Promise<void> {
-    while (!existsSync(join(this.folder, 'ready'))) {
-      if (processStateOf(watcher) === 'gone') throw new Error('its init process exited during startup');
+    while (processStateOf(watcher) !== 'gone') {
+      // an OCI runtime may write the PID after the process is ready
+      const pid = existsSync(join(this.folder, 'ready')) && find();
+      if (pid) return writeFileSync(this.#knownFile, JSON.stringify({ pid, started: processStartOf(pid) }));
       await sleep(pollMs);
     }
-    const pid = find();
-    if (pid === undefined) throw new Error('its init process exited during startup');
-    writeFileSync(this.#knownFile, JSON.stringify({ pid, started: processStartOf(pid) }));
+    throw new Error('its init process exited during startup');
   }
 
   /** Returns the PID, in our PID namespace, of a program that `run` started. Undefined if the program has ended. */
@@ -154,6 +155,18 @@ export class InitProcess {
       if (own !== undefined) return childOf(pid, own);
       if (this.#readPid() === undefined) throw new Error('the init process has ended');
       await sleep(pollMs);
+    }
+  }
+
+  /** Sends a signal to all other processes of the namespaces, whichever user owns them. */
+  async signalOthers(signal: 'STOP' | 'CONT'): Promise<void> {
+    const name = `${signal}.${randomUUID()}`;
+    try {
+      // only the init process of an older version runs the script; see serve-commands.sh
+      const sender = await this.run(name, `kill -${signal} -1`);
+      if (sender !== undefined) while (processStateOf(sender) === 'running') await sleep(pollMs);
+    } finally {
+      for (const file of [name, `${name}.pid`]) rmSync(join(this.folder, file), { force: true });
     }
   }
 
