@@ -44,6 +44,8 @@ void t.test('the podâ€™s command, arguments and environment override the imageâ€
   t.throws(() => containerSpec(input({}, { image: {} })), { message: /^no command specified/ });
   const { env, cwd } = containerSpec(input({ tty: true, envs: [{ key: 'A', value: Buffer.from('x=y') }] })).process;
   t.strictSame(env, ['PATH=/bin', 'TERM=xterm', 'HOSTNAME=pod-1', 'A=x=y']);
+  const image = { Cmd: ['sh'], Env: ['PATH', 'B'] };
+  t.strictSame(containerSpec(input({}, { image })).process.env, ['HOSTNAME=pod-1'], 'a name alone removes a variable');
   t.equal(cwd, '/srv');
   t.equal(containerSpec(input({ workingDir: '/w' })).process.cwd, '/w');
   t.end();

@@ -68,7 +68,7 @@ function argumentsOf({ command = [], args = [], image }: ContainerConfig, { Entr
   );
 }
 
-/** Later variables replace earlier ones of the same name. */
+/** Later variables replace earlier ones of the same name. An image's entry without `=` removes the variable. */
 function environmentOf(config: ContainerConfig, image: ImageConfig, hostname: string): string[] {
   const all = [
     defaultPath,
@@ -77,7 +77,9 @@ function environmentOf(config: ContainerConfig, image: ImageConfig, hostname: st
     ...(image.Env ?? []),
     ...(config.envs ?? []).map(({ key, value }) => `${key}=${Buffer.from(value).toString()}`),
   ];
-  return [...new Map(all.map((entry) => [entry.split('=', 1)[0], entry])).values()];
+  return [...new Map(all.map((entry) => [entry.split('=', 1)[0], entry])).values()].filter((entry) =>
+    entry.includes('='),
+  );
 }
 
 function namespacesOf({

@@ -9,6 +9,7 @@ const named = names.split(' ').map((name) => `SIG${name}`);
 
 /** glibc's SIGRTMIN, the base of names such as `SIGRTMIN+3` */
 const firstRealTime = 34;
+const lastRealTime = 64;
 
 /**
  * Converts a value of CRI's Signal enum to a name such as `SIGTERM`. A real-time signal becomes the kernel's number,
@@ -22,9 +23,11 @@ export function signalOf(number: number): string {
 export function signalNumberOf(text: string): number {
   const realTime = /^(?:SIG)?RTMIN(?:\+(\d+))?$/.exec(text);
   if (realTime !== null) return named.length + Number(realTime[1] ?? 0);
+  const fromLast = /^(?:SIG)?RTMAX(?:-(\d+))?$/.exec(text);
+  if (fromLast !== null) return named.length + lastRealTime - firstRealTime - Number(fromLast[1] ?? 0);
   return Math.max(0, named.indexOf(text.startsWith('SIG') ? text : `SIG${text}`));
 }
 
 /** Converts an image's stop signal to a form that `runc kill` accepts. */
 export const signalForRuntime = (text: string): string =>
-  text.includes('RTMIN') ? signalOf(signalNumberOf(text)) : text;
+  /RTM(IN|AX)/.test(text) ? signalOf(signalNumberOf(text)) : text;

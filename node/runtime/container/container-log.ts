@@ -7,6 +7,8 @@ export type OutputName = 'stdout' | 'stderr';
 /** Longer lines become several entries. containerd has the same limit. */
 const entryBytesMax = 16 * 1024;
 const newline = 10;
+/** As in containerd, a line's end may be CRLF, which terminals write. */
+const carriageReturn = 13;
 
 /**
  * Splits the output of one stream into entries in CRI's log format: `<time> <stream> F|P <text>`.
@@ -26,7 +28,7 @@ class LogEntries {
     for (;;) {
       const end = text.indexOf(newline);
       if (end !== -1 && end <= entryBytesMax) {
-        made.push(this.#entry(time, 'F', text.subarray(0, end)));
+        made.push(this.#entry(time, 'F', text.subarray(0, text[end - 1] === carriageReturn ? end - 1 : end)));
         text = text.subarray(end + 1);
       } else if (text.length > entryBytesMax) {
         made.push(this.#entry(time, 'P', text.subarray(0, entryBytesMax)));

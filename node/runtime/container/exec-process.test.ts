@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { text } from 'node:stream/consumers';
 import t from 'tap';
 import { ociMissing } from '../testing/busybox.ts';
 import { containerOf, podNamed, startContainer, testRuntime } from '../testing/runtime.ts';
@@ -13,11 +14,42 @@ void t.test('kill ends a process that is still starting, and then the runtime’
     return ['sh', '-c', runtime, 'sh', pidFile];
   };
   const kills = t.capture(process, 'kill', process.kill.bind(process));
-  const request = { commands: { line }, folder: t.testdir(), process: { env: [] }, args: [] };
+  const request = {
+    commands: { line, runtime: { name: 'runc' } },
+    folder: t.testdir(),
+    process: { env: [] },
+    args: [],
+  };
   const started = await ExecProcess.start(request as never);
   await started.kill();
   t.hasStrict(kills().at(-1), { threw: true }, 'the process is gone');
   t.equal(await started.exitCode, 137);
+});
+
+/** Runs a script like crun does, which passes its own stdio on. */
+const likeCrun = (folder: string, script: string, more = {}): Promise<ExecProcess> => {
+  const commands = { line: () => ['sh', '-c', script], runtime: { name: 'crun' } };
+  return ExecProcess.start({ commands, folder, process: { env: [] }, args: [], ...more } as never);
+};
+const outcomeOf = ({ stdout, stderr, exitCode }: ExecProcess) => Promise.all([text(stdout), text(stderr), exitCode]);
+
+void t.test('with crun, a program can open its stdio by name', async (t) => {
+  const folder = t.testdir();
+  const script = 'sleep 0.1; cat /dev/stdin >/dev/stdout; echo e >/dev/stderr; exit 3';
+  t.strictSame(await outcomeOf(await likeCrun(folder, script)), ['', 'e\n', 3], 'without input');
+  for (const input of ['a', 'a\0\n'.repeat(500_000)]) {
+    const started = await likeCrun(folder, script, { hasInput: true });
+    started.stdin!.end(input);
+    const [stdout, ...rest] = await outcomeOf(started);
+    t.strictSame([stdout === input, ...rest], [true, 'e\n', 3], `with ${input.length} bytes of input`);
+  }
+  const reader = await likeCrun(folder, 'echo o', { hasInput: true });
+  t.strictSame(await outcomeOf(reader), ['o\n', '', 0], 'it ends while its input is open');
+});
+
+void t.test('a terminal sets TERM, whatever the container has', async (t) => {
+  const more = { hasTerminal: true, process: { env: ['TERM=dumb'] } };
+  t.match(await outcomeOf(await likeCrun(t.testdir(), 'cat *.json', more)), [/"env":\["TERM=xterm"\]/]);
 });
 
 void t.test('a restarted runtime ends only the execs with a terminal', { skip: ociMissing() ?? false }, async (t) => {

@@ -1,5 +1,6 @@
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
@@ -28,6 +29,7 @@ export interface ExecRequest {
 /** The exit codes of OCI runtimes if the process did not start. */
 const notStartedCodes = [126, 127, 255, 1];
 const killRoundsMax = 500;
+const withPipes = readFileSync(new URL('./with-pipes.sh', import.meta.url), 'utf8');
 
 /**
  * Cleans up after the `exec` calls of a runtime that has ended. Processes with a terminal are killed, as when their
@@ -70,9 +72,9 @@ export class ExecProcess {
   static async start(request: ExecRequest): Promise<ExecProcess> {
     const { commands, containerId, folder, args, hasTerminal, hasInput } = request;
     const name = `exec-${newId().slice(0, 12)}`;
-    const { env } = request.process;
-    const term = hasTerminal && !env.some((entry) => entry.startsWith('TERM=')) ? ['TERM=xterm'] : [];
-    const config: OciProcess = { ...request.process, args, env: [...env, ...term], terminal: hasTerminal };
+    const { env: own } = request.process;
+    const env = hasTerminal ? [...own.filter((entry) => !entry.startsWith('TERM=')), 'TERM=xterm'] : own;
+    const config: OciProcess = { ...request.process, args, env, terminal: hasTerminal };
     const configFile = join(folder, `${name}.json`);
     await writeFile(configFile, JSON.stringify(config), { mode: 0o600 }).catch(async (error: unknown) => {
       await rm(configFile, { force: true });
@@ -81,7 +83,9 @@ export class ExecProcess {
     const options = ['--process', configFile, '--pid-file', join(folder, `${name}.pid`)];
     const log = ['--log', join(folder, `${name}.log`), '--log-format', 'json'];
     const plain = commands.line(log, 'exec', ...options, containerId);
-    const [program = '', ...rest] = hasTerminal ? withTerminal(plain, `${name}.tty`) : plain;
+    // runc makes pipes itself
+    const piped = commands.runtime.name === 'runc' ? plain : ['/bin/sh', '-c', withPipes, 'kuorum-exec', ...plain];
+    const [program = '', ...rest] = hasTerminal ? withTerminal(plain, `${name}.tty`) : piped;
     const child = spawn(program, rest, {
       cwd: folder,
       env: { PATH: process.env['PATH'], SHELL: '/bin/sh' },

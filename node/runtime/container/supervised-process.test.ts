@@ -169,7 +169,7 @@ void t.test('a container reads its stdin until stdin is closed', { skip }, async
 void t.test('a container with a TTY uses it for input and output', { skip }, async (t) => {
   const { start, text } = await container(t, 'tty; exit 4', { hasTerminal: true });
   t.match(await (await start()).ended, { code: 4 });
-  t.match(await text(), /^stdout F \/dev\/pts\/0\r\n$/);
+  t.match(await text(), /^stdout F \/dev\/pts\/0\n$/);
 });
 
 void t.test('a container over its memory limit is killed, and its cgroup counts the kill', { skip }, async (t) => {
@@ -255,4 +255,15 @@ void t.test('a start waits for the PID if its file is still empty', async (t) =>
   const started = await SupervisedProcess.start({ folder: t.testdir(), command, log, onLogError: () => {} } as never);
   t.equal(started.pid, 4242);
   await started.ended;
+});
+
+void t.test('a container can open /dev/stdin after its input has ended', async (t) => {
+  const folder = t.testdir();
+  const command = ['sh', '-c', 'echo $$ >pid; until [ -e go ]; do sleep 0.05; done; exit $(timeout 20 cat /dev/stdin)'];
+  const options = { folder, command, log: new ContainerLog('', systemClock), onLogError: () => {}, hasInput: true };
+  const started = await SupervisedProcess.start(options as never);
+  await writeFile(join(folder, 'in'), '7');
+  await started.endInput();
+  await writeFile(join(folder, 'go'), '');
+  t.hasStrict(await started.ended, { code: 7 });
 });

@@ -29,7 +29,8 @@ export async function loggedError(path: string): Promise<string | undefined> {
 const logIn = (folder: string): string[] => ['--log', join(folder, 'runtime.log'), '--log-format', 'json'];
 
 /** The errors of runc and crun for a missing container or process. */
-const isGone = /does not exist|not running|process already finished|no such process|status`: no such file/i;
+const isGone =
+  /does not exist|not running|process already finished|no such process|(status|state directory .*)`: no such file/i;
 
 interface Features {
   readonly linux?: { readonly mountExtensions?: { readonly idmap?: { readonly enabled?: boolean } } };
