@@ -1,7 +1,9 @@
-import { print } from '../../base/print.ts';
+import { notice, print } from '../../base/print.ts';
+import { endSignals } from '../../base/system/end-signals.ts';
+import { UserError } from '../../base/user-error.ts';
 import { version } from '../../base/version.ts';
 import { Cluster, keptExportVariables, replicaRoles, runningComponents } from '../../cluster/cluster.ts';
-import { loadState, type Layout } from '../../cluster/files.ts';
+import { componentsOf, loadState, plainName, type Layout } from '../../cluster/files.ts';
 import { changeCluster } from '../choice/change-cluster.ts';
 import { checkFlags } from '../components/check-flags.ts';
 import { keptVariablesLines } from './greeting.ts';
@@ -10,6 +12,18 @@ import { printProgress, printSteps } from './plan-text.ts';
 export interface UpgradeOptions {
   readonly allowOutage?: boolean;
   readonly dryRun?: boolean;
+}
+
+/** The first signal ends the upgrade between two steps, so that no component stays down. A second ends it at once. */
+function afterFirstEndSignal(): AbortSignal {
+  const abort = new AbortController();
+  const end = (): void => {
+    for (const name of endSignals) process.off(name, end);
+    notice('stopping after the current step. Press Ctrl-C again to stop at once');
+    abort.abort(new UserError('interrupted. Run `kuorum upgrade` again to continue', 130));
+  };
+  for (const name of endSignals) process.on(name, end);
+  return abort.signal;
 }
 
 /** Restarts each component that runs from another Kuorum installation, so that it runs from this one. */
@@ -27,15 +41,16 @@ export async function upgrade(dataDir: string, { allowOutage = false, dryRun = f
       const plan = await cluster.planUpgrade(allowOutage);
       return plan.steps.length === 0 ? isCurrent() : printSteps(plan);
     }
-    const hasChanged = await cluster.upgrade(allowOutage, { progress: printProgress, say: print });
+    const signal = afterFirstEndSignal();
+    const hasChanged = await cluster.upgrade(allowOutage, { progress: printProgress, say: print, signal });
     if (hasChanged) print(`${name} runs kuorum ${version}`);
     else isCurrent();
-    // report stopped replicas, because an interrupted upgrade leaves one stopped
+    // report stopped components, because an upgrade that was killed may leave one stopped
     const running = runningComponents(layout);
     const roles = replicaRoles(layout);
-    const stopped = layout.replicas
-      .map((replica) => replica.name)
-      .filter((each) => !running.includes(each) && roles[each] !== 'removed');
+    const stopped = componentsOf(layout)
+      .filter((each) => !running.includes(each) && roles[each] !== 'removed')
+      .map(plainName);
     if (stopped.length > 0) print(`Not running: ${stopped.join(', ')}. See \`kuorum status\`, or run \`kuorum up\``);
   };
   await (dryRun ? change(loadState(dataDir)) : changeCluster(dataDir, change));

@@ -1,6 +1,6 @@
 import { UserError } from '../../base/user-error.ts';
 import { linkName } from '../state/config/machine-table.ts';
-import { routerName, type Layout } from '../state/layout/layout.ts';
+import { fleetName, routerName, type Layout } from '../state/layout/layout.ts';
 import { pausedText } from '../state/layout/component-names.ts';
 import { outageAdvice, restartObstacle } from '../members/majority.ts';
 import { staysLearner, votersElsewhere } from '../members/replica-roles.ts';
@@ -41,6 +41,9 @@ export function planUpgrade(layout: Layout, observed: Observed, input: UpgradePl
   const leaderLast = replicas.toSorted((a, b) => Number(a === leader) - Number(b === leader));
   const first = [...leaderLast, linkName, 'front', routerName];
   const order = [...new Set([...first, ...outdated])].filter((name) => outdated.includes(name));
+  const hasNodes = [fleetName, ...layout.nodes.map(({ name }) => name)].some((name) => order.includes(name));
+  if (hasNodes && processes['front'] !== 'running')
+    throw new UserError('Nothing was changed: nodes need the balancer to restart. First run `kuorum start balancer`');
   for (const name of allowsOutage ? [] : order) {
     const obstacle = restartObstacle(layout, name, voters, running);
     if (obstacle !== undefined) throw new UserError(`Nothing was changed: ${obstacle}. ${outageAdvice(voters)}`);

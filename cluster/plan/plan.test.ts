@@ -298,6 +298,11 @@ void t.test('planUpgrade names a paused component as the commands do', async (t)
   );
 });
 
+void t.test('planUpgrade restarts no node while the balancer is down', async (t) => {
+  t.throws(() => upgradeOf(except('front'), ['replica-1', 'node-1']), /`kuorum start balancer`$/);
+  t.equal(upgradeOf(except('front'), ['replica-1']).length, 1);
+});
+
 void t.test('planUpgrade refuses a restart that would cost the majority', (t) => {
   const two = except('replica-3');
   t.throws(

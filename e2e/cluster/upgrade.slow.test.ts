@@ -2,6 +2,7 @@
  * Upgrades a running cluster with real containers.
  * KUORUM_PREVIOUS is the folder of the built release to upgrade from; default: a copy of the current build.
  */
+import { once } from 'node:events';
 import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -9,7 +10,7 @@ import t from 'tap';
 import { eventually } from '../../testing/eventually.ts';
 import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
-import { buildOnce, execute, placeCluster } from '../../testing/local-cluster.ts';
+import { buildOnce, execute, placeCluster, startKuorum } from '../../testing/local-cluster.ts';
 import { skipUnlessInstalled } from '../../testing/peers.ts';
 import { countingWriter } from '../testing/writers.ts';
 
@@ -68,7 +69,16 @@ else {
     const writer = countingWriter(cluster.kubeconfig, 'counter', 1000);
     t.teardown(() => Promise.allSettled([writer.stop()]));
     const leader = (await cluster.status()).replicas.find(({ role }) => role === 'leader')?.name;
-    const restarted = [...(await cluster.run('upgrade')).matchAll(/(\S+) +restarted/g)].map(([, name]) => name);
+    const first = startKuorum(['upgrade', '--data-dir', cluster.dataDir]);
+    let printed = '';
+    first.stdout!.on('data', (chunk: Buffer) => {
+      printed += String(chunk);
+      if (printed.includes('restarted') && !first.killed) first.kill('SIGINT');
+    });
+    t.strictSame(await once(first, 'close'), [130, null], 'Ctrl-C leaves no component down, so the upgrade can go on');
+    const restarted = [...(printed + (await cluster.run('upgrade'))).matchAll(/(\S+) +restarted/g)].map(
+      ([, name]) => name,
+    );
     t.strictSame(restarted.slice(2), [leader, 'balancer', 'router', 'node-1']);
     await writer.stop();
     t.strictSame(await writer.faults(), []);

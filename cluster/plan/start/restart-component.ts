@@ -12,6 +12,7 @@ import { votersOf } from '../../members/replica-roles.ts';
 import { StoreAdmin, memberOf } from '../../members/store-admin.ts';
 import { endClients, killComponent } from '../../processes/component-signals.ts';
 import { mayAnswer } from '../../processes/other-machines.ts';
+import { noteEnd } from '../../processes/processes.ts';
 import { stopProcesses } from '../../processes/stop-components.ts';
 import { namespacesOf } from '../../processes/real-nodes.ts';
 import { apiReadiness } from '../../members/status/api-readiness.ts';
@@ -98,8 +99,10 @@ export async function restartComponent(layout: Layout, name: string, lease: Chan
   }
   if (isReplica) await endClients(layout, name);
   // stop a kubelet with SIGKILL, because after SIGTERM it would terminate its pods
-  if (layout.nodes.some((node) => node.name === name)) await killComponent(layout, name, true);
-  else await stopProcesses(layout, [name], graceMs);
+  if (layout.nodes.some((node) => node.name === name)) {
+    await killComponent(layout, name, true);
+    noteEnd(layout, name, { killed: false, isStopping: true });
+  } else await stopProcesses(layout, [name], graceMs);
   await startOne(layout, name).catch((error: unknown) => {
     const next = `The other components keep running. Run \`kuorum start ${name}\` with the old or the new version`;
     throw new UserError(`${messageOf(error)}\n${next}`, 1, { cause: error });
