@@ -9,7 +9,7 @@ import { planEnd } from './plan-end.ts';
 import type { PodRecord, ProbeResults } from './pod-record.ts';
 import { resizeOf } from './resize.ts';
 import { backoffLeftMs } from './restart-backoff.ts';
-import { currentRound, newestOfRound, roundOf } from './restart-round.ts';
+import { currentRound, isWorkOver, newestOfRound, roundOf } from './restart-round.ts';
 import { specHash } from './spec-hash.ts';
 import type { Action, Plan } from './actions.ts';
 
@@ -234,18 +234,12 @@ function outdated(observed: ObservedPod): Action[] {
   return actions;
 }
 
-/** Returns true if all containers have ended for good, or if an init container has failed for good. */
-function isOver(input: PlanInput, round: number): boolean {
-  const { pod, observed } = input;
-  const endedOf = (container: Container): ObservedContainer | undefined => {
-    const found = newestOfRound(observed, round, container.name);
-    return found && isExited(found) && !restartsAfter(input, container, found) ? found : undefined;
-  };
-  const hasFailed = pod.spec?.initContainers?.some((container) => (endedOf(container)?.exitCode ?? 0) !== 0);
-  const hasEnded = (container: Container): boolean =>
-    Boolean(endedOf(container) ?? finalStatusOfLost(input, container));
-  return hasFailed === true || (pod.spec?.containers ?? []).every(hasEnded);
-}
+const isOver = (input: PlanInput, round: number): boolean =>
+  isWorkOver(input.pod, (container) => {
+    const found = newestOfRound(input.observed, round, container.name);
+    if (found === undefined) return finalStatusOfLost(input, container)?.state?.terminated?.exitCode;
+    return isExited(found) && !restartsAfter(input, container, found) ? found.exitCode : undefined;
+  });
 
 const over: Plan = { actions: [], wakeAtMs: Infinity, finished: false, isOver: true };
 

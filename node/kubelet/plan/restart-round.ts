@@ -19,18 +19,20 @@ export const roundOf = ({ annotations }: Pick<ObservedContainer, 'annotations'>)
   Number(annotations[roundAnnotation] ?? 0);
 
 /**
- * True if the pod's work was over before `other` exited: all main containers had ended for good, or an init container
- * had failed for good. The kubelet then stops the sidecars, and their exit must not start the work again.
+ * True if all main containers have ended for good, or an init container has failed for good.
+ * `finalCodeOf` returns a container's exit code if it will not run again.
  */
-function wasOverBefore({ spec }: Pod, observed: ObservedPod, other: ObservedContainer): boolean {
-  const finalCodeOf = (container: Container): number | undefined => {
+export const isWorkOver = ({ spec }: Pod, finalCodeOf: (container: Container) => number | undefined): boolean =>
+  (spec?.initContainers ?? []).some((container) => (finalCodeOf(container) ?? 0) !== 0) ||
+  (spec?.containers ?? []).every((container) => finalCodeOf(container) !== undefined);
+
+/** True if the work was over before `other` exited. The sidecars' exit must not start it again then. */
+const wasOverBefore = (pod: Pod, observed: ObservedPod, other: ObservedContainer): boolean =>
+  isWorkOver(pod, (container) => {
     const found = newestOfRound(observed, roundOf(other), container.name);
     if (found === undefined || !isExited(found) || found.finishedAt >= other.finishedAt) return undefined;
-    return restartsOnExit(container, spec, found.exitCode) ? undefined : found.exitCode;
-  };
-  const hasFailed = (spec?.initContainers ?? []).some((container) => (finalCodeOf(container) ?? 0) !== 0);
-  return hasFailed || (spec?.containers ?? []).every((container) => finalCodeOf(container) !== undefined);
-}
+    return restartsOnExit(container, pod.spec, found.exitCode) ? undefined : found.exitCode;
+  });
 
 interface RoundInput {
   readonly pod: Pod;
