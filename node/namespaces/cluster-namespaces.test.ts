@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import { shellQuote } from '../../base/text/shell-quote.ts';
-import { processStateOf } from '../../base/system/process-table.ts';
+import { childrenOf, processStateOf } from '../../base/system/process-table.ts';
+import { textOrEmpty } from '../../base/system/text-or-empty.ts';
 import { eventually } from '../../testing/eventually.ts';
 import type { InitProcess } from './init-process.ts';
 import { ClusterNamespaces } from './cluster-namespaces.ts';
@@ -100,11 +101,16 @@ void t.test(
 
     await ask(first, inCgroups('mkdir "$each/left"'));
     const pid = (await first.run('sleep', 'exec sleep 1000')) ?? 0;
+    // script(1) stops itself when it learns that its child was stopped
+    const terminal = (await first.run('tty', "mkfifo in; exec script -qc 'exec sleep 1000' /dev/null <>in")) ?? 0;
+    const childName = (): string => textOrEmpty(`/proc/${childrenOf(terminal)[0]}/comm`);
+    await eventually('the terminal runs its program', () => childName() === 'sleep\n');
     for (let i = 0; i < 10; i++) {
       await Promise.all([first.signalOthers('STOP'), first.signalOthers('STOP')]);
+      await eventually('the terminal is paused', () => processStateOf(childrenOf(terminal)[0] ?? 0) === 'paused');
       await first.signalOthers('CONT');
       await ask(first, ':');
-      t.equal(processStateOf(pid), 'running', 'a resume ends two concurrent pauses');
+      t.strictSame([pid, terminal].map(processStateOf), ['running', 'running'], 'a resume ends two concurrent pauses');
     }
     await first.signalOthers('STOP');
     await eventually('the process is paused', () => processStateOf(pid) === 'paused');

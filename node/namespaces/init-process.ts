@@ -20,6 +20,7 @@ import { processStartOf, processStateOf } from '../../base/system/process-table.
 import { mountEnvironment, searchPath } from '../../base/system/programs.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { childOf } from './process-ids.ts';
+import { hasWakingTerminals } from './waking-terminals.ts';
 
 export interface Launched {
   /** the PID of a parent process, whose exit shows that the init process has exited or failed to start */
@@ -60,6 +61,8 @@ interface Known {
 }
 
 const pollMs = 5;
+/** A busy terminal may never be seen at rest. */
+const wakeRoundsMax = 200;
 
 /** The init process of a set of namespaces, identified by its folder. */
 export class InitProcess {
@@ -160,6 +163,13 @@ export class InitProcess {
 
   /** Sends a signal to all other processes of the namespaces, whichever user owns them. */
   async signalOthers(signal: 'STOP' | 'CONT'): Promise<void> {
+    await this.#signalOnce(signal);
+    if (signal === 'STOP') return;
+    for (let round = 0; round < wakeRoundsMax && hasWakingTerminals(this.pid ?? 0); round++)
+      await this.#signalOnce(signal);
+  }
+
+  async #signalOnce(signal: 'STOP' | 'CONT'): Promise<void> {
     const name = `${signal}.${randomUUID()}`;
     try {
       // only the init process of an older version runs the script; see serve-commands.sh
