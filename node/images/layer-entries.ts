@@ -121,6 +121,8 @@ export class LayerEntries {
 
   end(): Buffer[] {
     this.#parser.end();
+    // tar sets a folder's time when it leaves the folder, but a later entry may have changed that time
+    for (const [path, folder] of this.#seen) if (folder !== undefined) this.#folder(path, folder, this.#out);
     return [...this.#out, endOfArchive];
   }
 

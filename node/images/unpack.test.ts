@@ -285,3 +285,11 @@ void t.test('a backslash in the name of the folder is no escape', async (t) => {
   await unpack(tarOf({ path: 'a', content: 'x' }), folder);
   t.strictSame(await readdir(folder), ['a']);
 });
+
+void t.test('a folder keeps its time and mode if the archive returns to it', async (t) => {
+  const folder = t.testdir();
+  const first = [{ path: 'a/' }, { path: 'fonts/', mode: 0o750 }, { path: 'fonts.conf', content: '' }];
+  await unpack(tarOf(...first, { path: 'fonts/x', content: '' }), folder);
+  const { mtimeMs } = await lstat(join(folder, 'a'));
+  t.hasStrict(await lstat(join(folder, 'fonts')), { mtimeMs, mode: 0o40750 });
+});
