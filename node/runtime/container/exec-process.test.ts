@@ -1,6 +1,8 @@
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import t from 'tap';
+import { processStateOf } from '../../../base/system/process-table.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { ociMissing } from '../testing/busybox.ts';
 import { containerOf, podNamed, startContainer, testRuntime } from '../testing/runtime.ts';
 import { ExecProcess } from './exec-process.ts';
@@ -22,7 +24,7 @@ void t.test('kill ends a process that is still starting, and then the runtime’
   };
   const started = await ExecProcess.start(request as never);
   await started.kill();
-  t.hasStrict(kills().at(-1), { threw: true }, 'the process is gone');
+  t.hasStrict(kills().at(-2), { threw: true }, 'the process is gone');
   t.equal(await started.exitCode, 137);
 });
 
@@ -45,6 +47,25 @@ void t.test('with crun, a program can open its stdio by name', async (t) => {
   }
   const reader = await likeCrun(folder, 'echo o', { hasInput: true });
   t.strictSame(await outcomeOf(reader), ['o\n', '', 0], 'it ends while its input is open');
+});
+
+void t.test('with crun, kill also ends a runtime that hangs', async (t) => {
+  const folder = t.testdir();
+  // the PID file names a process that has ended
+  const script = 'true & wait; json=$(ls *.json); echo $! >${json%json}pid; echo $$; exec sleep 600';
+  const started = await likeCrun(folder, script);
+  const pid = Number(await once(started.stdout, 'data'));
+  await started.kill();
+  await eventually('the runtime has ended', () => processStateOf(pid) === 'gone');
+});
+
+void t.test('with crun, kill ends the relays of an output that a child keeps open', async (t) => {
+  const started = await likeCrun(t.testdir(), 'sleep 600 & echo $!');
+  const pid = Number(await once(started.stdout, 'data'));
+  await started.exitCode;
+  await started.kill();
+  // unlike a container's process, this one is in the group of the relays
+  await eventually('the group has ended', () => processStateOf(pid) === 'gone');
 });
 
 void t.test('a terminal sets TERM, whatever the container has', async (t) => {

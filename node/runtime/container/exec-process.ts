@@ -7,6 +7,7 @@ import type { Readable, Writable } from 'node:stream';
 import { sleep } from '../../../base/clock.ts';
 import { readTextOrEmpty } from '../../../base/system/read-or-empty.ts';
 import { messageOf } from '../../../base/message-of.ts';
+import { signalAll } from '../../../base/system/signal-all.ts';
 import { spawn } from '../../../base/system/spawn.ts';
 import type { OciProcess } from '../bundle/spec.ts';
 import { newId } from '../../cri/record-ids.ts';
@@ -88,6 +89,7 @@ export class ExecProcess {
     const [program = '', ...rest] = hasTerminal ? withTerminal(plain, `${name}.tty`) : piped;
     const child = spawn(program, rest, {
       cwd: folder,
+      detached: true, // so that `kill` also reaches a runtime below a shell
       env: { PATH: process.env['PATH'], SHELL: '/bin/sh' },
       // script(1) needs an input that stays open
       stdio: [hasInput || hasTerminal ? 'pipe' : 'ignore', 'pipe', 'pipe'],
@@ -110,13 +112,16 @@ export class ExecProcess {
    */
   async kill(): Promise<void> {
     const child = this.#child;
+    const hasExited = (): boolean => child.exitCode !== null || child.signalCode !== null;
     for (let round = 0; round < killRoundsMax; round++) {
       const pid = Number(await readFile(join(this.#folder, `${this.#name}.pid`), 'utf8').catch(() => 0));
       // use the pid only while the runtime's `exec` command runs. Later, another process may have the same pid
-      if (child.exitCode !== null || child.signalCode !== null || (pid > 0 && !killIfThere(pid))) break;
+      if (hasExited() || (pid > 0 && !killIfThere(pid))) break;
       await sleep(20);
     }
-    child.kill('SIGKILL');
+    // the relays of with-pipes.sh outlive the command while the process' children keep the output open
+    const hasGroup = !hasExited() || !this.stdout.destroyed || !this.stderr.destroyed;
+    if (child.pid !== undefined && hasGroup) signalAll([-child.pid], 'SIGKILL');
     await this.exitCode.catch(() => {});
     this.stdout.destroy();
     this.stderr.destroy();
