@@ -87,12 +87,15 @@ void t.test('during an image pull, the status follows the other containers, and 
   const probes = { watch: () => {}, forget: () => {}, results: () => probed };
   const { workers, stored } = runPod(t, 'app', longPull(t), { cri: { call }, probes });
   const ephemeralContainers = [{ name: 'debug', image: 'large' }];
-  workers.set({ ...stored.pod, spec: { containers: [container('c')], ephemeralContainers, restartPolicy: 'Never' } });
+  const spec = { containers: [container('c')], ephemeralContainers, restartPolicy: 'Never' } as Required<Pod>['spec'];
+  workers.set({ ...stored.pod, spec });
   const isReady = () => workers.withLatestStatus(stored.pod).status?.containerStatuses?.[0]?.ready;
   await eventually('the pull begins', () => pulls > 0);
   t.equal(isReady(), true);
   probed.ready = false;
+  workers.set({ metadata: { uid: 'u', generation: 2 }, spec: { ...spec, activeDeadlineSeconds: 600 } });
   await eventually('the container is not ready', () => isReady() === false);
+  t.not(workers.withLatestStatus(stored.pod).status?.observedGeneration, 2, 'an edit waits for the next sync');
   app.state = containerState.exited;
   await eventually('the pod ends', () => workers.hasEnded('u'));
   t.equal(pulls, 1);
@@ -178,18 +181,26 @@ for (const [what, items] of Object.entries({ sandbox: [], container: undefined }
   void t.test(`a ${what} that cannot be created is retried soon at first, and later every 10 s`, async (t) => {
     let nowMs = 0;
     const triesMs: number[] = [];
-    const after = (delayMs: number, action: () => void) =>
-      systemClock.after(0, () => {
+    let isActing = false;
+    const after = (delayMs: number, action: () => void) => {
+      if (isActing) return () => {}; // an action takes no time
+      return systemClock.after(0, () => {
         nowMs += delayMs;
         action();
       });
-    runPod(t, 'not a name', longPull(t), {
+    };
+    const { actions } = runPod(t, 'not a name', longPull(t), {
       ...(items && { cri: { call: async () => ({ items }) } }),
       clock: { ...systemClock, monotonicMs: () => nowMs, after },
       admit: () => undefined,
       sources: { runtimeHandler: () => Promise.reject(new Error('no such class')) },
       recorder: { event: (...args: unknown[]) => args.includes('InspectFailed') || triesMs.push(nowMs) },
     });
+    const perform = actions.perform.bind(actions);
+    actions.perform = (...args) => {
+      isActing = true;
+      return perform(...args).finally(() => (isActing = false));
+    };
     await eventually('it fails 40 times', () => triesMs.length >= 40);
     const delayMsAfter = (i: number): number => Math.round(triesMs[i + 1]! - triesMs[i]!);
     t.ok(delayMsAfter(3) < 3000);

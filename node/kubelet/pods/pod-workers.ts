@@ -11,7 +11,7 @@ import type { CriClient } from '../../cri/client.ts';
 import { simulatedBecauseAnnotation } from '../../simulator/simulated-process.ts';
 import { atMost } from '../at-most.ts';
 import { checkArrivedImages } from '../images/arrived-images.ts';
-import { isExited, observePod, withEndTimes, type ObservedPod } from '../plan/observed-pod.ts';
+import { isExited, observePod, withEndTimes, type ObservedContainer, type ObservedPod } from '../plan/observed-pod.ts';
 import type { Action, Plan } from '../plan/actions.ts';
 import { graceMsOf, plan } from '../plan/plan.ts';
 import { deadlineMsOf, planEnd } from '../plan/plan-end.ts';
@@ -48,6 +48,8 @@ export interface PodWorkersOptions extends StatusReporterOptions {
   /** returns why an in-place resize of a pod must wait, or undefined if it can proceed */
   readonly resizePending: (pod: Pod, others: readonly Pod[]) => ResizePending | undefined;
 }
+
+type Planned = Pick<StatusInput, 'pod' | 'observed'> & { readonly record: PodRecord };
 
 /** At most one worker syncs a given pod. An image pull blocks its worker, so workers outnumber a node's pods. */
 const workers = 256;
@@ -221,7 +223,7 @@ export class PodWorkers {
       nowMs: elapsedMs(clock),
     });
     if (next.isOver) await this.#end(record, observed, graceMsOf(pod), report);
-    else await this.#act(record, observed, next);
+    else await this.#act(record, observed, next, pod);
     if (report instanceof Error) throw report;
     const resizeAtMs = record.resizePending ? elapsedMs(clock) + resizeRetryMs : Infinity;
     const wakeAtMs = Math.min(next.wakeAtMs, deadlineMs, resizeAtMs, imagesAtMs);
@@ -300,32 +302,38 @@ export class PodWorkers {
     };
   }
 
-  async #act(record: PodRecord, observed: ObservedPod, next: Plan): Promise<void> {
+  async #act(record: PodRecord, observed: ObservedPod, next: Plan, pod?: Pod): Promise<void> {
     const { actions } = this.#options;
     for (const action of next.actions) {
       if (action.type === 'stop-container') actions.stopInBackground(record, action);
-      else if (action.type !== 'start-container') await actions.perform(record, observed, action);
-      else await this.#reportDuring(actions.perform(record, observed, action), record, observed, action.container.name);
+      else if (action.type !== 'start-container' || pod === undefined) await actions.perform(record, observed, action);
+      else {
+        const start = actions.perform(record, observed, action);
+        await this.#reportDuring(start, action.container.name, { record, pod, observed });
+      }
     }
     if (next.actions.some((action: Action) => action.type !== 'stop-container')) this.#queue.add(record.uid);
   }
 
-  /** Waits for a container's start, and keeps the status of the others current, because a pull can take minutes. */
-  async #reportDuring(start: Promise<void>, record: PodRecord, before: ObservedPod, name: string): Promise<void> {
+  /**
+   * Waits for a container's start, and keeps the status of the others current, because a pull can take minutes. That
+   * container and the pod's spec stay as the plan saw them: its hook is not recorded yet, and a resize not checked.
+   */
+  async #reportDuring(start: Promise<void>, name: string, planned: Planned): Promise<void> {
     const { cri, clock, log } = this.#options;
-    const report = async (pod: Pod): Promise<void> => {
-      const { sandboxes, containers } = await observePod(cri, record.uid);
-      // hide the new container: its postStart hook is not recorded yet, so it could seem ready
-      const others = containers.filter(
-        ({ id, metadata }) => metadata.name !== name || before.containers.some((each) => each.id === id),
-      );
-      const observed = withEndTimes({ sandboxes, containers: others }, this.#times.of(record.uid), clock);
+    const { record } = planned;
+    const isStarting = ({ metadata }: ObservedContainer): boolean => metadata.name === name;
+    const report = async (latest: Pod): Promise<void> => {
+      const now = withEndTimes(await observePod(cri, record.uid), this.#times.of(record.uid), clock);
+      const others = now.containers.filter((each) => !isStarting(each));
+      const observed = { ...now, containers: [...planned.observed.containers.filter(isStarting), ...others] };
       watchProbes(this.#options, record, observed);
+      const pod = { ...planned.pod, status: latest.status };
       const status = podStatus(await this.#statusInput(record, pod, observed, false));
       if (isPodFinished({ status })) record.termination.abort(); // the next sync ends the pod
       if (record.termination.signal.aborted) return;
       record.status = status;
-      await this.#reporter.report(record, pod, status);
+      await this.#reporter.report(record, latest, status);
     };
     while (!(await atMost(slowStartReportMs, start, clock)) && record.pod) {
       await report(record.pod).catch((err: unknown) => log.debug({ uid: record.uid, err }, 'could not read a pod'));
