@@ -104,6 +104,7 @@ export class Cluster {
     return withRun(layout, { ...options, what: '`kuorum upgrade`' }, async (run) => {
       if (observe(layout, layout).outdated.length > 0) {
         await run.lease.hold().catch((error: unknown) => {
+          options.signal?.throwIfAborted();
           // without a quorum the lease cannot be taken, but the cluster is already down, so a restart does no harm
           if (allowsOutage) return run.say(`Other machines will not wait for this upgrade: ${messageOf(error)}`);
           throw new UserError(`Nothing was changed: ${messageOf(error)}. To restart anyway, add --allow-outage`);
@@ -112,7 +113,10 @@ export class Cluster {
       // reopen the cluster, because the previous holder of the lease may have removed a machine
       const now = Cluster.open(layout.dataDir);
       const { steps } = await now.planUpgrade(allowsOutage);
-      await performSteps(steps, { ...run, layout: now.layout });
+      // a second run would find nothing outdated, so the steps after the last restart ignore the signal
+      const end = steps.findLastIndex((step) => step.do === 'restart') + 1;
+      await performSteps(steps.slice(0, end), { ...run, layout: now.layout });
+      await performSteps(steps.slice(end), { ...run, layout: now.layout, options: { ...options, signal: undefined } });
       return steps.length > 0;
     });
   }

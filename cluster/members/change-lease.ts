@@ -63,6 +63,8 @@ export interface LeaseOptions {
   readonly say: ReportProgress;
   /** how long to wait for the lease; with 0, fails at once if another change is in progress */
   readonly timeoutMs?: number | undefined;
+  /** ends the wait for the lease */
+  readonly signal?: AbortSignal | undefined;
   /** the replicas that the change removes or replaces; removing a corrupt one needs no lease */
   readonly leaving?: readonly ReplicaPlace[] | undefined;
 }
@@ -94,7 +96,8 @@ export class ChangeLease {
     if (this.#stopRenewals === undefined) {
       const { leaving = [] } = this.#options;
       if (leaving.length > 0 && (await new StoreAdmin(this.#layout).differs(leaving))) return;
-      await retryWhileLeaseHeld(() => this.#take(), this.#options.say, this.#options.timeoutMs);
+      const { say, timeoutMs, signal } = this.#options;
+      await retryWhileLeaseHeld(() => (signal?.aborted ? Promise.reject(signal.reason) : this.#take()), say, timeoutMs);
       this.#stopRenewals = this.#renewRegularly();
     } else if (!(await this.#replace(this.#value))) {
       // the lease has expired, so another change may have run and made the plan out of date

@@ -36,9 +36,9 @@ export async function withRun<T>(
   { voters, isNew }: Pick<Plan, 'voters' | 'isNew'> = { voters: [], isNew: false },
 ): Promise<T> {
   refuseRoot(layout.dataDir);
-  const { progress = quiet, say = quiet, what = '`kuorum up`', withLock } = options;
+  const { progress = quiet, say = quiet, what = '`kuorum up`', withLock, signal, leaving } = options;
   const servers = allReplicas(layout).map(({ apiUrl }) => apiUrl);
-  const lease = new ChangeLease(layout, { what, say, timeoutMs: options.turnTimeoutMs, leaving: options.leaving });
+  const lease = new ChangeLease(layout, { what, say, signal, leaving, timeoutMs: options.turnTimeoutMs });
   let connected: KubeClient | undefined;
   const run: Run = {
     layout,

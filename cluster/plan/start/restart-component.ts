@@ -54,12 +54,13 @@ export async function votingInStore(layout: Layout): Promise<string[]> {
 }
 
 /** Waits until the other replicas can serve without this component. */
-async function untilDispensable(layout: Layout, name: string): Promise<void> {
+async function untilDispensable(layout: Layout, name: string, signal?: AbortSignal): Promise<void> {
   const deadlineMs = systemClock.monotonicMs() + healthyWithinMs;
   const voters = [...new Set([...votersOf(layout), ...(await votingInStore(layout))])];
   const others = allReplicas(layout).filter((each) => each.name !== name);
   for (;;) {
     const obstacle = restartObstacle(layout, name, voters, await healthyOf(layout, others));
+    signal?.throwIfAborted();
     if (obstacle === undefined) return;
     if (systemClock.monotonicMs() > deadlineMs) throw new UserError(`${obstacle}. ${outageAdvice(voters)}`);
     await sleep(pauseMs);
@@ -88,12 +89,17 @@ export function checkNodesSeeProgram(layout: Layout): void {
  * Restarts a running component with the Kuorum installation that runs this command. A node's containers keep running.
  * Without `lease`, it does not wait for the other replicas to be healthy, and so may cause an outage.
  */
-export async function restartComponent(layout: Layout, name: string, lease: ChangeLease | undefined): Promise<void> {
+export async function restartComponent(
+  layout: Layout,
+  name: string,
+  lease: ChangeLease | undefined,
+  signal?: AbortSignal,
+): Promise<void> {
   const isReplica = layout.replicas.some((replica) => replica.name === name);
   if (lease !== undefined && (isReplica || name === linkName)) {
     await longWaits.during(
       `the other replicas, which must be healthy before ${name} restarts`,
-      untilDispensable(layout, name),
+      untilDispensable(layout, name, signal),
     );
     await lease.hold();
   }

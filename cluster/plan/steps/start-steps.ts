@@ -116,8 +116,8 @@ export const restart: StepKind<{ component: string; leads: boolean; allowsOutage
     if (component.startsWith('node-')) return `restart the kubelet of ${component}`;
     return `restart ${plainName(component)}${leads ? ', the current leader' : ''}`;
   },
-  async perform({ component, allowsOutage }, { layout, lease }, report) {
-    await restartComponent(layout, component, allowsOutage ? undefined : lease);
+  async perform({ component, allowsOutage }, { layout, lease, options }, report) {
+    await restartComponent(layout, component, allowsOutage ? undefined : lease, options.signal);
     report(component, 'restarted');
   },
 };
