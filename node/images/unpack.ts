@@ -41,8 +41,8 @@ function startTar(
 ): { stdin: NodeJS.WritableStream; failure: Promise<Error | undefined> } {
   const owner = keepsOwnership ? '--same-owner' : '--no-same-owner';
   const attributes = ['--xattrs', '--xattrs-include=*'];
-  // without --delay-directory-restore, whose time grows with the square of the number of folders
   const place = ['--no-unquote', '-C', folder, '-f', '-'];
+  // without --delay-directory-restore, whose time grows with the square of the number of folders
   const tarArgs = ['-x', '-p', '--numeric-owner', owner, ...attributes, '--warning=no-timestamp', ...place];
   const [program = 'tar', ...args] = asRoot(['tar', ...tarArgs]);
   const tar = spawn(program, args, { stdio: ['pipe', 'ignore', 'pipe'], env: tarEnvironment() });

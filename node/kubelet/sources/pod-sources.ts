@@ -35,7 +35,7 @@ export interface PodSources {
   runtimeHandler(pod: Pod): Promise<string>;
   services(namespace: string): Service[];
   /** resolves when the Services have been read, or after a timeout */
-  servicesKnown?(): Promise<void>;
+  servicesKnown?(): Promise<unknown>;
   /** returns a pod-bound token for a service account. Undefined if the API server issues none */
   token(namespace: string, account: string, request: TokenOptions): Promise<string | undefined>;
   trustBundles(query: { readonly name?: string; readonly signerName?: string }): Promise<ClusterTrustBundle[]>;
@@ -96,7 +96,7 @@ export function apiPodSources(client: KubeClient, services: Informer<Service>, c
         : '';
     },
     services: (namespace) => services.lister.list(namespace),
-    servicesKnown: async () => void (await atMost(firstListMsMax, services.synced(), clock)),
+    servicesKnown: () => atMost(firstListMsMax, services.synced(), clock),
     token: tokens.get,
     async trustBundles({ name, signerName }) {
       const fieldSelector = name === undefined ? `spec.signerName=${signerName}` : `metadata.name=${name}`;
