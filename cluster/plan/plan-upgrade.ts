@@ -43,7 +43,9 @@ export function planUpgrade(layout: Layout, observed: Observed, input: UpgradePl
   const order = [...new Set([...first, ...outdated])].filter((name) => outdated.includes(name));
   const hasNodes = [fleetName, ...layout.nodes.map(({ name }) => name)].some((name) => order.includes(name));
   if (hasNodes && processes['front'] !== 'running')
-    throw new UserError('Nothing was changed: nodes need the balancer to restart. First run `kuorum start balancer`');
+    throw new UserError(
+      'Nothing was changed: nodes cannot restart without the balancer. First run `kuorum start balancer`',
+    );
   for (const name of allowsOutage ? [] : order) {
     const obstacle = restartObstacle(layout, name, voters, running);
     if (obstacle !== undefined) throw new UserError(`Nothing was changed: ${obstacle}. ${outageAdvice(voters)}`);
