@@ -83,3 +83,21 @@ void t.test('a closed log leaves no file open', { skip: process.platform !== 'li
   t.notOk((await Promise.all(targets)).includes(await realpath(path)));
   t.match(await readFile(path, 'utf8'), /F late\n$/);
 });
+
+void t.test('a line loses one CR before its LF, wherever the chunks are cut', async (t) => {
+  const folder = t.testdir();
+  for (let seed = 0; seed < 20; seed++) {
+    const random = seededRandom(seed);
+    const output = `${Array.from({ length: 100 }, () => 'a\r\n'[random.below(3)]).join('')}\n`;
+    const path = `${folder}/${seed}.log`;
+    const log = new ContainerLog(path, systemClock);
+    for (let at = 0; at < output.length;) {
+      const end = at + 1 + random.below(5);
+      await log.write('stdout', Buffer.from(output.slice(at, end)));
+      at = end;
+    }
+    await log.close();
+    const logged = (await readFile(path, 'utf8')).replaceAll(/\S+ stdout F /g, '');
+    t.equal(logged, output.replaceAll('\r\n', '\n'), `seed ${seed}`);
+  }
+});
