@@ -99,6 +99,7 @@ const corrected = [
   'controllers/manager/ttl-after-finished/controller.ts',
   'node/fleet/fleet-pods.ts',
   'node/kubelet/deleted-logs/deleted-logs.ts',
+  'node/kubelet/pods/pod-observer.ts',
   'node/kubelet/pods/pod-workers.ts',
   'node/kubelet/pods/status-reporter.ts',
   'node/kubelet/probes/probe-manager.ts',

@@ -2,21 +2,19 @@ import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import { deleteByUid } from '../../../client/delete-by-uid.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { elapsedMs, rfc3339 } from '../../../base/clock.ts';
-import { asElapsed, StoredTimes } from '../../../base/time/stored-times.ts';
+import { asElapsed, StoredTimes, type CorrectTime } from '../../../base/time/stored-times.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import { pods } from '../../../client/resources.ts';
 import { keyOf } from '../../../client/types.ts';
 import { WorkQueue } from '../../../client/work-queue.ts';
-import type { CriClient } from '../../cri/client.ts';
 import { simulatedBecauseAnnotation } from '../../simulator/simulated-process.ts';
-import { atMost } from '../at-most.ts';
 import { checkArrivedImages } from '../images/arrived-images.ts';
-import { isExited, observePod, withEndTimes, type ObservedContainer, type ObservedPod } from '../plan/observed-pod.ts';
+import type { ObservedPod } from '../plan/observed-pod.ts';
 import type { Action, Plan } from '../plan/actions.ts';
 import { graceMsOf, plan } from '../plan/plan.ts';
 import { deadlineMsOf, planEnd } from '../plan/plan-end.ts';
 import type { PodActions } from './pod-actions.ts';
-import type { PodFiles } from '../pod-files.ts';
+import { PodObserver, type PodObserverOptions } from './pod-observer.ts';
 import {
   deadlineExceeded,
   newRecord,
@@ -25,22 +23,14 @@ import {
   type PodRecord,
   type ResizePending,
 } from '../plan/pod-record.ts';
-import { podStatus, type StatusInput } from '../status/pod-status.ts';
 import { heldBy, othersAfterEarlierResizes, type Holder } from '../plan/resize-order.ts';
 import { allocatedPod, asksForResize, memoryInUse, requestsMore } from '../plan/resize.ts';
-import type { ProbeManager } from '../probes/probe-manager.ts';
 import { watchProbes } from '../probes/watch-probes.ts';
 import { isStatic } from '../static/manifest.ts';
 import { StatusReporter, type ReportOutcome, type StatusReporterOptions } from './status-reporter.ts';
 
-export interface PodWorkersOptions extends StatusReporterOptions {
-  readonly cri: CriClient;
-  readonly probes: ProbeManager;
+export interface PodWorkersOptions extends StatusReporterOptions, PodObserverOptions {
   readonly actions: PodActions;
-  readonly files: PodFiles;
-  readonly hostIps: readonly string[];
-  /** returns the name of the runtime that runs a sandbox or container; the status shows ids as `<name>://<id>` */
-  readonly runtimeNameFor: (id: string) => string;
   /** fetches the Node again if the cached Node would reject the pod, because the cached labels may be outdated */
   readonly maybeRefetchNode: (pod: Pod) => Promise<void>;
   /** returns why a pod cannot run on this node alongside `others`, or undefined if it can */
@@ -49,14 +39,11 @@ export interface PodWorkersOptions extends StatusReporterOptions {
   readonly resizePending: (pod: Pod, others: readonly Pod[]) => ResizePending | undefined;
 }
 
-type Planned = Pick<StatusInput, 'pod' | 'observed'> & { readonly record: PodRecord };
-
 /** At most one worker syncs a given pod. An image pull blocks its worker, so workers outnumber a node's pods. */
 const workers = 256;
 const orphanGraceMs = 2000;
 /** How often to retry a pending resize, because other pods may have freed resources. */
 const resizeRetryMs = 10_000;
-const slowStartReportMs = 2000;
 
 /**
  * Brings each pod to its desired state step by step: it observes the runtime, reports the status, plans, and acts.
@@ -68,12 +55,14 @@ export class PodWorkers {
   readonly #queue: WorkQueue;
   readonly #times: StoredTimes;
   readonly #reporter: StatusReporter;
+  readonly #observer: PodObserver;
 
   constructor(options: PodWorkersOptions) {
     this.#options = options;
     const { clock, log, activity } = options;
     this.#times = new StoredTimes(clock);
     this.#reporter = new StatusReporter(options, (uid) => this.#queue.add(uid));
+    this.#observer = new PodObserver(options, this.#reporter);
     const metrics = { finished: (_: string, tookMs: number) => activity?.podSteps.observe(tookMs) };
     this.#queue = new WorkQueue({ name: 'pods', workers, baseDelayMs: 100, maxDelayMs: 10_000, clock, log, metrics });
   }
@@ -184,7 +173,7 @@ export class PodWorkers {
     if (record === undefined) return;
     const { cri, clock } = this.#options;
     const correct = this.#times.of(uid);
-    const observed = withEndTimes(await this.#observe(record), correct, clock);
+    const observed = await this.#observe(record, correct);
     const deadlineMs = asElapsed(deadlineMsOf(record.pod, correct), clock);
     record.simulatedBecause = observed.sandboxes[0]?.annotations[simulatedBecauseAnnotation];
     watchProbes(this.#options, record, observed);
@@ -202,7 +191,7 @@ export class PodWorkers {
     await this.#checkResize(record, pod, observed);
     const isEnding =
       pod.metadata?.deletionTimestamp !== undefined || record.failure !== undefined || isPodFinished(pod);
-    const status = podStatus(await this.#statusInput(record, pod, observed, isEnding));
+    const status = await this.#observer.status({ record, pod, observed }, isEnding);
     record.status = status;
     // Keep managing containers even if the status cannot be reported. The error is thrown at the end, so that the queue
     // retries this sync.
@@ -223,7 +212,11 @@ export class PodWorkers {
       nowMs: elapsedMs(clock),
     });
     if (next.isOver) await this.#end(record, observed, graceMsOf(pod), report);
-    else await this.#act(record, observed, next, pod);
+    else {
+      await this.#act(record, observed, next, (start, name) =>
+        this.#observer.reportDuring(start, name, { record, pod, observed }, correct),
+      );
+    }
     if (report instanceof Error) throw report;
     const resizeAtMs = record.resizePending ? elapsedMs(clock) + resizeRetryMs : Infinity;
     const wakeAtMs = Math.min(next.wakeAtMs, deadlineMs, resizeAtMs, imagesAtMs);
@@ -231,13 +224,12 @@ export class PodWorkers {
   }
 
   /** Reads the pod's state from the runtime. A simulated pod that was restored from a snapshot is resumed first. */
-  async #observe(record: PodRecord): Promise<ObservedPod> {
-    const { cri, actions } = this.#options;
-    const observed = await observePod(cri, record.uid);
+  async #observe(record: PodRecord, correct: CorrectTime): Promise<ObservedPod> {
+    const observed = await this.#observer.observe(record.uid, correct);
     const { pod, admitted, deleted } = record;
     const isNew = pod !== undefined && !admitted && !deleted && observed.sandboxes.length === 0;
     if (!isNew || pod.metadata?.deletionTimestamp !== undefined) return observed;
-    return (await actions.resume(record, pod)) ? observePod(cri, record.uid) : observed;
+    return (await this.#options.actions.resume(record, pod)) ? this.#observer.observe(record.uid, correct) : observed;
   }
 
   /** Returns the other pods that hold resources of the node. An evicted pod holds them until its phase is Failed. */
@@ -285,60 +277,19 @@ export class PodWorkers {
     this.#options.recorder.event(pods, pod, 'Normal', deadlineExceeded.reason, deadlineExceeded.message);
   }
 
-  async #statusInput(record: PodRecord, pod: Pod, observed: ObservedPod, ending: boolean): Promise<StatusInput> {
-    const { probes, files, hostIps, runtimeNameFor, clock } = this.#options;
-    const messages = await files.terminationMessages(pod, observed.containers.filter(isExited));
-    return {
-      pod,
-      observed,
-      record,
-      probes: (id) => probes.results(id),
-      terminationMessage: (id) => messages.get(id) ?? '',
-      runtimeName: runtimeNameFor(observed.sandboxes[0]?.id ?? ''),
-      hostIps,
-      nowMs: clock.nowMs(),
-      elapsedMs: elapsedMs(clock),
-      ending,
-    };
-  }
-
-  async #act(record: PodRecord, observed: ObservedPod, next: Plan, pod?: Pod): Promise<void> {
+  async #act(
+    record: PodRecord,
+    observed: ObservedPod,
+    next: Plan,
+    awaitStart = (start: Promise<void>, _name: string) => start,
+  ): Promise<void> {
     const { actions } = this.#options;
     for (const action of next.actions) {
       if (action.type === 'stop-container') actions.stopInBackground(record, action);
-      else if (action.type !== 'start-container' || pod === undefined) await actions.perform(record, observed, action);
-      else {
-        const start = actions.perform(record, observed, action);
-        await this.#reportDuring(start, action.container.name, { record, pod, observed });
-      }
+      else if (action.type !== 'start-container') await actions.perform(record, observed, action);
+      else await awaitStart(actions.perform(record, observed, action), action.container.name);
     }
     if (next.actions.some((action: Action) => action.type !== 'stop-container')) this.#queue.add(record.uid);
-  }
-
-  /**
-   * Waits for a container's start, and keeps the status of the others current, because a pull can take minutes. That
-   * container and the pod's spec stay as the plan saw them: its hook is not recorded yet, and a resize not checked.
-   */
-  async #reportDuring(start: Promise<void>, name: string, planned: Planned): Promise<void> {
-    const { cri, clock, log } = this.#options;
-    const { record } = planned;
-    const isStarting = ({ metadata }: ObservedContainer): boolean => metadata.name === name;
-    const report = async (latest: Pod): Promise<void> => {
-      const now = withEndTimes(await observePod(cri, record.uid), this.#times.of(record.uid), clock);
-      const others = now.containers.filter((each) => !isStarting(each));
-      const observed = { ...now, containers: [...planned.observed.containers.filter(isStarting), ...others] };
-      watchProbes(this.#options, record, observed);
-      const pod = { ...planned.pod, status: latest.status };
-      const status = podStatus(await this.#statusInput(record, pod, observed, false));
-      if (isPodFinished({ status })) record.termination.abort(); // the next sync ends the pod
-      if (record.termination.signal.aborted) return;
-      record.status = status;
-      await this.#reporter.report(record, latest, status);
-    };
-    while (!(await atMost(slowStartReportMs, start, clock)) && record.pod) {
-      await report(record.pod).catch((err: unknown) => log.debug({ uid: record.uid, err }, 'could not read a pod'));
-    }
-    await start;
   }
 
   /** Stops the pod. If it is being deleted, removes it from the API server and from memory once no container runs. */
