@@ -11,6 +11,10 @@ const cases: Record<string, { before?: string; inside: string; end: number | str
   'an error': { inside: 'throw new Error("failed");', end: 1 },
   'an exit': { inside: 'process.exit(3);', end: 3 },
   'Ctrl-C': { inside: interrupt, end: 'SIGINT' },
+  'Ctrl-C while two folders are in use': {
+    inside: `await withTemporaryFolder(folder + '-', async () => { ${interrupt} });`,
+    end: 'SIGINT',
+  },
   "a command's own handler of Ctrl-C": {
     before: 'process.once("SIGINT", () => setImmediate(() => process.exit(4)));',
     inside: interrupt,
@@ -22,7 +26,7 @@ for (const [name, { before = '', inside, end }] of Object.entries(cases)) {
   void t.test(`withTemporaryFolder leaves nothing after ${name}`, async (t) => {
     const parent = t.testdir();
     const script = `import { withTemporaryFolder } from ${module}; ${before}
-      await withTemporaryFolder(${JSON.stringify(join(parent, 'a-'))}, async () => { ${inside} });`;
+      await withTemporaryFolder(${JSON.stringify(join(parent, 'a-'))}, async (folder) => { ${inside} });`;
     const { status, signal } = spawnSync(process.execPath, ['--input-type=module', '-e', script]);
     t.strictSame([signal ?? status, readdirSync(parent)], [end, []]);
   });

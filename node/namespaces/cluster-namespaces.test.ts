@@ -1,4 +1,15 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import {
+  existsSync,
+  globSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
@@ -142,4 +153,20 @@ void t.test('the cgroups of a cluster behind a symlink are not leftovers', { ski
   const before = places.filter(existsSync);
   t.notOk(removeLeftoverCgroups().includes(namespaces.cgroup));
   t.strictSame(places.filter(existsSync), before);
+});
+
+void t.test('Ctrl-C during tryInNode leaves no folder and no node', { skip: problem ?? false }, async (t) => {
+  const parent = mkdtempSync(join(dir, 'parent-'));
+  const module = JSON.stringify(new URL('try-in-node.ts', import.meta.url).href);
+  const script = `import { tryInNode } from ${module}; await tryInNode('sleep 100');`;
+  const env = { ...process.env, TMPDIR: parent };
+  const child = spawn(process.execPath, ['--input-type=module', '-e', script], { env, stdio: 'ignore' });
+  t.teardown(() => child.kill());
+  await eventually('the commands run', () => globSync(`${parent}/**/trial/output`).length > 0);
+  const pids = globSync(`${parent}/**/first.json`).map((file) => JSON.parse(readFileSync(file, 'utf8')).pid);
+  t.equal(pids.length, 2, 'the outer init and that of the node');
+  child.kill('SIGINT');
+  t.strictSame(await once(child, 'exit'), [null, 'SIGINT']);
+  t.strictSame(readdirSync(parent), []);
+  await eventually('the node ends', () => pids.every((pid) => processStateOf(pid) === 'gone'));
 });

@@ -1,7 +1,8 @@
-import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { sleep } from '../../base/clock.ts';
+import { withTemporaryFolder } from '../../base/files/with-temporary-folder.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { ClusterNamespaces } from './cluster-namespaces.ts';
 
@@ -34,8 +35,11 @@ const pollMs = 10;
  * Runs shell commands in a temporary node that is set up like a cluster's node. Resolves with their stdout and stderr.
  * Rejects with the cause if the node does not start. `visible` lists the host folders that the commands need.
  */
-export async function tryInNode(commands: string, visible: readonly string[] = []): Promise<string> {
-  const top = realpathSync(mkdtempSync(join(tmpdir(), 'kuorum-try-')));
+export const tryInNode = (commands: string, visible: readonly string[] = []): Promise<string> =>
+  withTemporaryFolder(join(tmpdir(), 'kuorum-try-'), (top) => tryIn(realpathSync(top), commands, visible));
+
+/** If a signal ends this process, the removal of `top` with its state file ends the node. */
+async function tryIn(top: string, commands: string, visible: readonly string[]): Promise<string> {
   const stateFile = join(top, 'state');
   const output = join(top, 'output');
   const options = { stateFile, writable: [top], visible, apiAddresses: ['10.95.0.1'], secondsMax };
@@ -57,6 +61,5 @@ export async function tryInNode(commands: string, visible: readonly string[] = [
     return readFileSync(output, 'utf8');
   } finally {
     await namespaces.end();
-    rmSync(top, { recursive: true, force: true });
   }
 }
