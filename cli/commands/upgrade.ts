@@ -2,8 +2,8 @@ import { notice, print } from '../../base/print.ts';
 import { endSignals } from '../../base/system/end-signals.ts';
 import { UserError } from '../../base/user-error.ts';
 import { version } from '../../base/version.ts';
-import { Cluster, keptExportVariables, replicaRoles, runningComponents } from '../../cluster/cluster.ts';
-import { componentsOf, loadState, plainName, type Layout } from '../../cluster/files.ts';
+import { Cluster, keptExportVariables, ownComponents, replicaRoles, runningComponents } from '../../cluster/cluster.ts';
+import { loadState, plainName, type Layout } from '../../cluster/files.ts';
 import { changeCluster } from '../choice/change-cluster.ts';
 import { checkFlags } from '../components/check-flags.ts';
 import { keptVariablesLines } from './greeting.ts';
@@ -48,7 +48,7 @@ export async function upgrade(dataDir: string, { allowOutage = false, dryRun = f
     // report stopped components, because an upgrade that was killed may leave one stopped
     const running = runningComponents(layout);
     const roles = replicaRoles(layout);
-    const stopped = componentsOf(layout)
+    const stopped = ownComponents(layout)
       .filter((each) => !running.includes(each) && roles[each] !== 'removed')
       .map(plainName);
     if (stopped.length > 0) print(`Not running: ${stopped.join(', ')}. See \`kuorum status\`, or run \`kuorum up\``);
