@@ -8,7 +8,7 @@ import { processStateOf } from '../../base/system/process-table.ts';
 import { descendantsOf } from '../cluster/process-tree.ts';
 import type { Run } from '../run.ts';
 import { secondsText, until } from '../waits.ts';
-import { signalAll } from '../../base/system/signal-all.ts';
+import { signalAll } from '../../base/system/send-signal.ts';
 
 export interface ProgramOptions {
   readonly env: NodeJS.ProcessEnv;

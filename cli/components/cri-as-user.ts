@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path';
 import { makeFolder } from '../../base/files/make-folder.ts';
 import { joinSockets } from '../../base/net/join-sockets.ts';
 import type { Log } from '../../base/log.ts';
-import { processStateOf } from '../../base/system/process-table.ts';
+import { killIfThere } from '../../base/system/send-signal.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { connectUnix, socketIn } from '../../base/net/unix-socket.ts';
 import { InitProcess, begin, serve } from '../../node/namespaces/init-process.ts';
@@ -100,7 +100,7 @@ exec ${args.map(shellQuote).join(' ')} >output 2>&1`,
     'end',
   );
   const stop = async (): Promise<void> => {
-    if (pid !== undefined && processStateOf(pid) !== 'gone') process.kill(pid, 'SIGTERM');
+    if (pid !== undefined) killIfThere(pid, 'SIGTERM');
     await ended;
     streaming.close();
     await pulls.stop();

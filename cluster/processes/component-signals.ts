@@ -1,9 +1,10 @@
 import { sleep, systemClock } from '../../base/clock.ts';
+import { killIfThere } from '../../base/system/send-signal.ts';
 import { UserError } from '../../base/user-error.ts';
 import { plainName } from '../state/layout/component-names.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { forgetCopiedRuns } from './copied-runs.ts';
-import { buildOf, hasNoClients, noteEnd, signalComponent, stateOf, untilGone } from './processes.ts';
+import { buildOf, endRestarts, hasNoClients, noteEnd, stateOf, untilGone } from './processes.ts';
 import { namespacesOf } from './real-nodes.ts';
 
 /** Sends signals to components. If the component is a node with real containers, all its processes get the signal. */
@@ -12,6 +13,30 @@ import { namespacesOf } from './real-nodes.ts';
 function ownInitOf(layout: Layout, component: string) {
   forgetCopiedRuns(layout.dataDir);
   return namespacesOf(layout).initOf(component);
+}
+
+function pidOf(layout: Layout, component: string): number {
+  const { pid } = stateOf(layout, component);
+  if (pid !== undefined) return pid;
+  const name = plainName(component);
+  throw new UserError(`${name} is not running; start it with \`kuorum start ${name}\``);
+}
+
+/** Kills a component's own process, but no containers. Records `why` first, so that its end is not seen as a crash. */
+export async function killProcess(
+  layout: Layout,
+  component: string,
+  why: { killed: true } | { isStopping: true },
+): Promise<number> {
+  const isPaused = stateOf(layout, component).state === 'paused';
+  endRestarts(layout, component);
+  const pid = pidOf(layout, component);
+  noteEnd(layout, component, why);
+  killIfThere(pid);
+  await untilGone(pid); // wait, because the caller may restart the component at once
+  // only the kubelet's state shows a pause, so without this, paused containers would stay paused unnoticed
+  if (isPaused && ownInitOf(layout, component).pid !== undefined) await resumeComponent(layout, component);
+  return pid;
 }
 
 /**
@@ -23,14 +48,7 @@ export async function killComponent(layout: Layout, component: string, kubeletOn
   if (kubeletOnly && !layout.nodes.some(({ name }) => name === component)) {
     throw new UserError(`--kubelet-only needs a node, and ${plainName(component)} is not a node`);
   }
-  if (kubeletOnly || node.pid === undefined) {
-    const isPaused = stateOf(layout, component).state === 'paused';
-    const pid = signalComponent(layout, component, 'SIGKILL');
-    await untilGone(pid); // wait, because the caller may restart the component at once
-    // only the kubelet's state shows a pause, so without this, paused containers would stay paused unnoticed
-    if (isPaused && node.pid !== undefined) await resumeComponent(layout, component);
-    return pid;
-  }
+  if (kubeletOnly || node.pid === undefined) return killProcess(layout, component, { killed: true });
   const pid = stateOf(layout, component).pid ?? node.pid;
   noteEnd(layout, component, { killed: true });
   await node.kill();
@@ -39,9 +57,10 @@ export async function killComponent(layout: Layout, component: string, kubeletOn
 
 async function signalAll(layout: Layout, component: string, signal: 'STOP' | 'CONT'): Promise<number> {
   const node = ownInitOf(layout, component);
-  if (node.pid === undefined) return signalComponent(layout, component, `SIG${signal}`);
-  const pid = stateOf(layout, component).pid ?? node.pid;
-  await node.signalOthers(signal);
+  const initPid = node.pid;
+  const pid = stateOf(layout, component).pid ?? initPid ?? pidOf(layout, component);
+  if (initPid === undefined) killIfThere(pid, `SIG${signal}`);
+  else await node.signalOthers(signal);
   return pid;
 }
 
@@ -67,8 +86,9 @@ export async function endClients(layout: Layout, replica: string): Promise<void>
   if (buildOf(layout, replica) === undefined) return;
   const deadlineMs = systemClock.monotonicMs() + endClientsTimeoutMs;
   while (!hasNoClients(layout, replica) && systemClock.monotonicMs() < deadlineMs) {
-    if (stateOf(layout, replica).state !== 'running') return;
-    signalComponent(layout, replica, endClientsSignal);
+    const { state, pid } = stateOf(layout, replica);
+    if (state !== 'running' || pid === undefined) return;
+    killIfThere(pid, endClientsSignal);
     await sleep(pollMs);
   }
 }

@@ -18,6 +18,7 @@ import { childrenOf, hasProc, processStartOf, processStateOf } from '../../base/
 import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { componentEnvironment, postponedCaCerts } from './component-environment.ts';
 import { version } from '../../base/version.ts';
+import { killIfThere } from '../../base/system/send-signal.ts';
 import { spawn } from '../../base/system/spawn.ts';
 import { startFileHashes, type FileHashes } from '../state/config/start-files.ts';
 import { ownBuild, ownProgram } from '../../base/own-program.ts';
@@ -116,11 +117,11 @@ export function isKnownToBe(layout: Layout, component: string, state: RunState):
 export function endRestarts(layout: Layout, component: string): void {
   const run = readRun(layout, component);
   if (run?.restarts !== true || processStartOf(run.pid) !== run.started) return;
-  process.kill(run.pid, 'SIGSTOP'); // pause the shell first, so that it cannot restart the component
+  killIfThere(run.pid, 'SIGSTOP'); // pause the shell first, so that it cannot restart the component
   try {
     noteStart(layout, component, stateOf(layout, component).pid, run.logBytes ?? 0);
   } finally {
-    process.kill(run.pid, 'SIGKILL');
+    killIfThere(run.pid);
   }
 }
 
@@ -259,7 +260,7 @@ export function noteStart(
     };
     writeWholeSync(runFileOf(layout, component), JSON.stringify(run), { isDurable: false });
   } catch (error) {
-    if (pid !== undefined) process.kill(pid, 'SIGKILL'); // without its record, no command could stop it
+    if (pid !== undefined) killIfThere(pid); // without its record, no command could stop it
     throw error;
   }
 }
@@ -309,18 +310,6 @@ export const hasNoClients = (layout: Layout, replica: string): boolean =>
 export function notedDamageOf(layout: Layout, replica: string): string | undefined {
   const damage = readRun(layout, replica)?.damage;
   return damage !== undefined && stateOf(layout, replica).state === 'stopped' ? damage : undefined;
-}
-
-export function signalComponent(layout: Layout, component: string, signal: NodeJS.Signals): number {
-  if (signal === 'SIGKILL') endRestarts(layout, component);
-  const { pid } = stateOf(layout, component);
-  if (pid === undefined)
-    throw new UserError(
-      `${plainName(component)} is not running; start it with \`kuorum start ${plainName(component)}\``,
-    );
-  if (signal === 'SIGKILL') noteEnd(layout, component, { killed: true });
-  process.kill(pid, signal);
-  return pid;
 }
 
 /** True if commands such as `kuorum down` have stopped all components. Crashed or killed ones do not count. */

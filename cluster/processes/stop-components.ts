@@ -2,7 +2,7 @@ import { sleep } from '../../base/clock.ts';
 import { pollUntil } from '../../base/time/poll-until.ts';
 import { longWaits } from '../../base/time/long-wait.ts';
 import { hasProc } from '../../base/system/process-table.ts';
-import { signalAll } from '../../base/system/signal-all.ts';
+import { signalAll } from '../../base/system/send-signal.ts';
 import type { InitProcess } from '../../node/namespaces/init-process.ts';
 import { resumeComponent } from './component-signals.ts';
 import { linkName } from '../state/config/machine-table.ts';

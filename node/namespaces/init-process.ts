@@ -18,6 +18,7 @@ import { undefinedIfMissing } from '../../base/files/is-missing.ts';
 import { makeFolderSync } from '../../base/files/make-folder.ts';
 import { processStartOf, processStateOf } from '../../base/system/process-table.ts';
 import { mountEnvironment, searchPath } from '../../base/system/programs.ts';
+import { killIfThere } from '../../base/system/send-signal.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { childOf } from './process-ids.ts';
 import { hasWakingTerminals } from './waking-terminals.ts';
@@ -184,7 +185,7 @@ export class InitProcess {
   async kill(): Promise<void> {
     const pid = this.#readPid();
     if (pid === undefined) return;
-    process.kill(pid, 'SIGKILL');
+    killIfThere(pid);
     while (processStateOf(pid) !== 'gone') await sleep(pollMs);
   }
 

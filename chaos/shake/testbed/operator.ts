@@ -1,6 +1,6 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { descendantsOf } from '../../cluster/process-tree.ts';
-import { signalAll } from '../../../base/system/signal-all.ts';
+import { signalAll } from '../../../base/system/send-signal.ts';
 
 export interface OperatorOptions {
   readonly command: readonly string[];

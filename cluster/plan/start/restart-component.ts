@@ -10,9 +10,8 @@ import type { ChangeLease } from '../../members/change-lease.ts';
 import { outageAdvice, restartObstacle } from '../../members/majority.ts';
 import { votersOf } from '../../members/replica-roles.ts';
 import { StoreAdmin, memberOf } from '../../members/store-admin.ts';
-import { endClients, killComponent } from '../../processes/component-signals.ts';
+import { endClients, killProcess } from '../../processes/component-signals.ts';
 import { mayAnswer } from '../../processes/other-machines.ts';
-import { noteEnd } from '../../processes/processes.ts';
 import { stopProcesses } from '../../processes/stop-components.ts';
 import { namespacesOf } from '../../processes/real-nodes.ts';
 import { apiReadiness } from '../../members/status/api-readiness.ts';
@@ -105,10 +104,8 @@ export async function restartComponent(
   }
   if (isReplica) await endClients(layout, name);
   // stop a kubelet with SIGKILL, because after SIGTERM it would terminate its pods
-  if (layout.nodes.some((node) => node.name === name)) {
-    await killComponent(layout, name, true);
-    noteEnd(layout, name, { killed: false, isStopping: true });
-  } else await stopProcesses(layout, [name], graceMs);
+  if (layout.nodes.some((node) => node.name === name)) await killProcess(layout, name, { isStopping: true });
+  else await stopProcesses(layout, [name], graceMs);
   await startOne(layout, name).catch((error: unknown) => {
     const next = `The other components keep running. Run \`kuorum start ${name}\` with the old or the new version`;
     throw new UserError(`${messageOf(error)}\n${next}`, 1, { cause: error });

@@ -4,6 +4,7 @@ import { open, readFile, readdir, readlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { undefinedIfMissing } from '../../../base/files/is-missing.ts';
 import { makeFolder } from '../../../base/files/make-folder.ts';
+import { killIfThere } from '../../../base/system/send-signal.ts';
 import { spawn } from '../../../base/system/spawn.ts';
 
 /** The folder for volumes in a pod's folder, with the name that Kubernetes' kubelet uses. */
@@ -74,7 +75,7 @@ export async function releaseDevices(podDir: string): Promise<void> {
   const parent = join(podDir, volumesFolder);
   for (const name of (await readdir(parent).catch(undefinedIfMissing)) ?? []) {
     const holder = await holderIn(join(parent, name));
-    if (holder !== undefined) process.kill(Number(holder.pid));
+    if (holder !== undefined) killIfThere(Number(holder.pid), 'SIGTERM');
   }
 }
 

@@ -1,6 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import { sleep } from '../../../base/clock.ts';
 import { readTextOrEmpty } from '../../../base/system/read-or-empty.ts';
+import { killIfThere } from '../../../base/system/send-signal.ts';
 
 export const allPids = async (): Promise<number[]> =>
   (await readdir('/proc')).filter((name) => /^\d+$/.test(name)).map(Number);
@@ -27,15 +28,5 @@ export async function killRemainingProcesses(containerId: string): Promise<void>
     for (const pid of await allPids()) if (await killIfRootedIn(containerId, pid)) killed++;
     if (killed === 0) return;
     await sleep(10);
-  }
-}
-
-/** Returns false if the process has already exited. */
-export function killIfThere(pid: number, signal: NodeJS.Signals = 'SIGKILL'): boolean {
-  try {
-    return process.kill(pid, signal);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ESRCH') return false;
-    throw error;
   }
 }

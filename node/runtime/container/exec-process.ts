@@ -7,11 +7,11 @@ import type { Readable, Writable } from 'node:stream';
 import { sleep } from '../../../base/clock.ts';
 import { readTextOrEmpty } from '../../../base/system/read-or-empty.ts';
 import { messageOf } from '../../../base/message-of.ts';
-import { signalAll } from '../../../base/system/signal-all.ts';
+import { killIfThere, signalAll } from '../../../base/system/send-signal.ts';
 import { spawn } from '../../../base/system/spawn.ts';
 import type { OciProcess } from '../bundle/spec.ts';
 import { newId } from '../../cri/record-ids.ts';
-import { killIfRootedIn, killIfThere } from './container-processes.ts';
+import { killIfRootedIn } from './container-processes.ts';
 import { type OciCommands, loggedError } from '../oci/oci-runtime.ts';
 import { setTerminalSize, terminalNameIn, withTerminal, type TerminalSize } from './terminal.ts';
 

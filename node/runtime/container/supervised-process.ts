@@ -11,7 +11,7 @@ import { runProgram } from '../run-program.ts';
 import { waitForFile } from './wait-for-file.ts';
 import type { ContainerLog, OutputName } from './container-log.ts';
 import { loggedError } from '../oci/oci-runtime.ts';
-import { killIfThere } from './container-processes.ts';
+import { killIfThere } from '../../../base/system/send-signal.ts';
 import { setTerminalSize, withTerminal, type TerminalSize } from './terminal.ts';
 
 const { O_NONBLOCK, O_RDONLY, O_RDWR, O_WRONLY } = constants;
