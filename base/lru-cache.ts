@@ -13,6 +13,15 @@ export class LruCache<V> {
     return value;
   }
 
+  /** Unlike `get`, does not count as a use. */
+  peek(key: string): V | undefined {
+    return this.#entries.get(key);
+  }
+
+  values(): V[] {
+    return [...this.#entries.values()];
+  }
+
   set(key: string, value: V): void {
     this.#entries.delete(key);
     this.#entries.set(key, value);

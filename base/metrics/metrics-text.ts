@@ -2,6 +2,7 @@
  * Writes metrics in Prometheus' text format, for all components:
  * https://prometheus.io/docs/instrumenting/exposition_formats/
  */
+import { LruCache } from '../lru-cache.ts';
 import type { Histogram } from './duration-histogram.ts';
 
 export const metricsContentType = 'text/plain; version=0.0.4; charset=utf-8';
@@ -60,20 +61,18 @@ const seriesMax = 500;
 
 /** The series of one metric, by their labels. The caller must always pass the labels in the same order. */
 export class Series<T> {
-  readonly #byLabels = new Map<string, [Labels, T]>();
+  readonly #byLabels = new LruCache<[Labels, T]>(seriesMax);
 
   /** Replaces the value of a series with the result of `change`, which gets undefined for a new series. */
   update(labels: Labels, change: (before: T | undefined) => T): T {
     const key = Object.values(labels).join('\n');
-    const value = change(this.#byLabels.get(key)?.[1]);
-    this.#byLabels.delete(key);
-    if (this.#byLabels.size >= seriesMax) this.#byLabels.delete(this.#byLabels.keys().next().value!);
+    const value = change(this.#byLabels.peek(key)?.[1]);
     this.#byLabels.set(key, [labels, value]);
     return value;
   }
 
   get samples(): [Labels, T][] {
-    return [...this.#byLabels.values()];
+    return this.#byLabels.values();
   }
 }
 

@@ -1,3 +1,4 @@
+import { LruCache } from '../../base/lru-cache.ts';
 import type { ObjectReference } from '../../api/types/core-v1.ts';
 import type { EventNote } from '../model/causes/cause.ts';
 import type { AnyObject, ObjectLink } from '../model/object.ts';
@@ -32,7 +33,7 @@ const byTime = (a: EventNote, b: EventNote): number =>
 
 /** Keeps each object's most recent Events, oldest first, even after the API server has deleted them. */
 export class EventNotes {
-  readonly #byObject = new Map<string, Map<string, EventNote>>();
+  readonly #byObject = new LruCache<Map<string, EventNote>>(objectsMax);
   readonly #versions = new WeakMap<Map<string, EventNote>, number>();
   readonly #notesOf: (uid: string) => Map<string, EventNote> | undefined;
   #lastVersion = 0;
@@ -40,7 +41,7 @@ export class EventNotes {
   constructor(linkOf: (uid: string) => ObjectLink | undefined) {
     this.#notesOf = (uid) => {
       const link = linkOf(uid);
-      return this.#byObject.get(link?.kind === 'nodes' ? keyOf({ kind: 'Node', name: link.name }) : uid);
+      return this.#byObject.peek(link?.kind === 'nodes' ? keyOf({ kind: 'Node', name: link.name }) : uid);
     };
   }
 
@@ -48,11 +49,9 @@ export class EventNotes {
     const { involvedObject, reason = '', message = '', type, series, source, metadata } = event as ApiEvent;
     const { count = 1, lastTimestamp, eventTime, reportingComponent = '' } = event as ApiEvent;
     const key = keyOf(involvedObject);
-    const notes = this.#byObject.get(key) ?? new Map<string, EventNote>();
+    const notes = this.#byObject.peek(key) ?? new Map<string, EventNote>();
     const id = metadata?.uid ?? '';
     const container = /\{(.+)\}$/.exec(involvedObject?.fieldPath ?? '')?.[1];
-    // move the object to the end of the map, so that the least recently updated object is evicted first
-    this.#byObject.delete(key);
     this.#byObject.set(key, notes);
     notes.delete(id);
     const note = {
@@ -71,7 +70,6 @@ export class EventNotes {
       const [oldest] = [...notes].reduce((a, b) => (byTime(b[1], a[1]) < 0 ? b : a));
       notes.delete(oldest);
     }
-    if (this.#byObject.size > objectsMax) this.#byObject.delete(this.#byObject.keys().next().value ?? '');
   }
 
   /** Returns a number that changes with each event about the object. */
