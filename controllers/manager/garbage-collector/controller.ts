@@ -56,6 +56,8 @@ class GarbageCollector {
   /** the owners that wait for the next discovery before they orphan their dependents */
   readonly #waiting = new Set<GraphNode>();
   readonly #mayOrphan = new WeakSet<GraphNode>();
+  /** counts the changes of CustomResourceDefinitions: all that we have seen, and those before the last discovery */
+  readonly #definitionChanges = { seen: 0, discovered: 0 };
   #discoveredMs = -Infinity;
   #startedMs: number | undefined;
 
@@ -91,7 +93,8 @@ class GarbageCollector {
     this.#startedMs ??= this.#context.clock.monotonicMs();
     const waiting = [...this.#waiting];
     this.#waiting.clear();
-    await this.#monitors.refresh(signal);
+    const { seen } = this.#definitionChanges;
+    await this.#monitors.refresh(signal).finally(() => (this.#definitionChanges.discovered = seen));
     for (const node of waiting) {
       this.#mayOrphan.add(node);
       this.#orphan.enqueue(node.uid);
@@ -108,6 +111,7 @@ class GarbageCollector {
   }
 
   #changed(ref: ResourceRef, object: KubeObject): void {
+    if (ref.resource === 'customresourcedefinitions') this.#definitionChanges.seen++;
     this.#applyEffects(this.#graph.upsert(ref, apiVersionOf(ref), ref.kind, object.metadata ?? {}));
   }
 
@@ -138,8 +142,10 @@ class GarbageCollector {
     const node = this.#graph.get(uid);
     if (!node) return;
     if (node.isBeingDeleted && !node.isDeletingDependents) return;
-    // Foreground deletion also waits for the informers of new kinds, because a dependent can be of any kind.
-    const { isSettled } = this.#monitors;
+    // Foreground deletion also waits for the discovery and the informers of new kinds, because a dependent can be of any kind.
+    const mayLackKinds = this.#definitionChanges.seen > this.#definitionChanges.discovered;
+    if (node.isDeletingDependents && mayLackKinds) this.#discovery.runSoon();
+    const isSettled = this.#monitors.isSettled && !mayLackKinds;
     if (node.isDeletingDependents && !isSettled) return retryUnsynced;
     const isVirtual = node.ref === undefined;
     const ref = node.ref ?? this.#resolve(node.identity, node);

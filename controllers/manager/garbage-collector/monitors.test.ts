@@ -10,11 +10,18 @@ import { startControllerManager } from '../controller-manager.ts';
 import { log } from '../testing/cluster.ts';
 
 const widgets = { group: 'example.com', version: 'v1', resource: 'widgets', kind: 'Widget', namespaced: true };
+const definitions = {
+  group: 'apiextensions.k8s.io',
+  version: 'v1',
+  resource: 'customresourcedefinitions',
+  kind: 'CustomResourceDefinition',
+  namespaced: false,
+};
 const path = '/apis/example.com/v1/widgets';
 
 /** Starts a garbage collector. The Secret `top` owns a widget, which owns the Secret `leaf`. */
 async function widgetCluster(test: Test, discoveryPeriodMs = 50) {
-  const served: ResourceRef[] = [secrets, widgets];
+  const served: ResourceRef[] = [secrets, definitions, widgets];
   const server = new FakeApiServer(served);
   const { store } = server;
   const create = (ref: ResourceRef, name: string, ...ownerReferences: OwnerReference[]): OwnerReference => {
@@ -43,7 +50,7 @@ async function widgetCluster(test: Test, discoveryPeriodMs = 50) {
 void t.test('an object that is deleted while its kind changes its version does not block its owner', async (t) => {
   const { served, server, store, deleted } = await widgetCluster(t);
   // the fake server has no objects in the new version
-  served[1] = { ...widgets, version: 'v2' };
+  served[2] = { ...widgets, version: 'v2' };
   await eventually('the old watch ends', () => !server.isWatched(path));
   store.delete(secrets, 'default', 'top', { propagationPolicy: 'Foreground' });
   await t.resolves(deleted('top'));
@@ -84,4 +91,18 @@ void t.test('orphaning goes on after a failed discovery', async (t) => {
     path === '/apis' && failures++ === 0 ? new FakeStatus(500, 'InternalError', 'not now') : undefined;
   store.delete(secrets, 'default', 'top', { propagationPolicy: 'Orphan' });
   await t.resolves(deleted('top'));
+});
+
+void t.test('a foreground deletion waits for a dependent whose definition is newer than the discovery', async (t) => {
+  const { served, store, create, deleted } = await widgetCluster(t, 3_600_000);
+  const gadgets = { ...widgets, resource: 'gadgets', kind: 'Gadget' };
+  served.push(gadgets);
+  // the collector deletes this definition, which shows that it has seen it
+  const lost = { apiVersion: apiVersionOf(definitions), kind: definitions.kind, name: 'none', uid: 'none' };
+  store.create(definitions, '', { metadata: { name: 'gadgets.example.com', ownerReferences: [lost] } });
+  await eventually('the definition is seen', () => !store.find(definitions, '', 'gadgets.example.com'));
+  create(gadgets, 'gadget', create(secrets, 'owner'));
+  store.delete(secrets, 'default', 'owner', { propagationPolicy: 'Foreground' });
+  await deleted('owner');
+  t.equal(store.find(gadgets, 'default', 'gadget'), undefined);
 });
