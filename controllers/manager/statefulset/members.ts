@@ -83,7 +83,8 @@ export function claimOwners(
   const wanted = hasOtherController(set, pod, claim)
     ? []
     : [
-        ...(goesWithPod ? [controllerRef(pods, pod)] : []),
+        // the claim stays while the pod exists, so a pod that waited for it in a foreground deletion would wait forever
+        ...(goesWithPod ? [{ ...controllerRef(pods, pod), blockOwnerDeletion: false }] : []),
         ...(whenDeleted === 'Delete' && !goesWithPod ? [controllerRef(statefulSets, set)] : []),
       ];
   const isRight =

@@ -151,6 +151,8 @@ void t.test('claimOwners carries out the retention policy', (test) => {
       expected,
       name,
     );
+    const blocksPod = owners?.some(({ kind, blockOwnerDeletion }) => kind === 'Pod' && blockOwnerDeletion);
+    test.notOk(blocksPod, 'a pod never waits for its claim, because the claim waits for the pod');
   }
   test.end();
 });
