@@ -154,8 +154,16 @@ export class OwnedPods<O extends KubeObject> implements Source {
   /** Like `isCurrent`, but also false for a while after a node has refused a pod. The owner is then enqueued again. */
   mayManage(owner: O): boolean {
     const pauseMs = untilRetryMs(this.#pauseOf(owner), elapsedMs(this.#context.clock));
-    if (pauseMs > 0) this.#enqueue(keyOf(owner), pauseMs);
+    if (pauseMs > 0) this.wakeAfter(owner, pauseMs);
     return pauseMs <= 0 && this.isCurrent(owner);
+  }
+
+  /**
+   * Syncs the owner again after `delayMs`, if that is defined. Unlike a returned `Requeue`, this also holds if the sync
+   * then fails, so a quota that refuses a pod does not delay a deadline.
+   */
+  wakeAfter(owner: O, delayMs: number | undefined): void {
+    if (delayMs !== undefined) this.#enqueue(keyOf(owner), delayMs);
   }
 
   /** True if this controller has deleted the pod, but the cache does not show that yet. */

@@ -8,7 +8,6 @@ import { overwriteStatus } from '../../../client/conflicts.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { controllerRevisions, daemonSets, nodes } from '../../../client/resources.ts';
 import { keyOf, type Lister, type ResourceClient } from '../../../client/types.ts';
-import type { Requeue } from '../../../client/work-queue.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { OwnedPods } from '../owned-pods.ts';
 import { nextRetry, untilRetryMs, type PodRetry } from '../pod-retry.ts';
@@ -74,10 +73,10 @@ class Daemons {
     this.#retries.delete(key);
   }
 
-  async sync(set: DaemonSet, key: string, correct: CorrectTime): Promise<Requeue> {
+  async sync(set: DaemonSet, key: string, correct: CorrectTime): Promise<void> {
     // The garbage collector removes the pods and revisions of a deleted set, so do not recreate them.
-    if (set.metadata?.deletionTimestamp) return undefined;
-    if (this.#written.isStale(set)) return undefined;
+    if (set.metadata?.deletionTimestamp) return;
+    if (this.#written.isStale(set)) return;
     // A new spec may fix the failed pods, so replace them without delay.
     if (set.status?.observedGeneration !== set.metadata?.generation) this.#retries.delete(key);
     const retries = this.#retries.get(key);
@@ -89,26 +88,21 @@ class Daemons {
     const hashOf = (object: Pod | typeof revision): string => object.metadata?.labels?.[revisionLabel] ?? '';
     const nowMs = this.#clock.nowMs();
     const view: DaemonView = { set, pods, nodes: this.#nodes.list(), hash: hashOf(revision), nowMs, correct };
+    this.owned.wakeAfter(set, untilAvailableMs(pods, set.spec?.minReadySeconds, nowMs, correct));
     await this.#writeStatus(set, daemonSetStatus(view, collisionCount));
-    const waitMs = mayManage ? await this.#carryOut(view, planDaemons(view)) : undefined;
+    if (mayManage) await this.#carryOut(view, planDaemons(view));
     const live = new Set([hashOf(revision), ...pods.map(hashOf)]);
     await this.#history.truncate(set, revisions, (other) => live.has(hashOf(other)));
-    const waits = [waitMs, untilAvailableMs(pods, set.spec?.minReadySeconds, nowMs, correct)].filter(
-      (ms) => ms !== undefined,
-    );
-    return waits.length === 0 ? undefined : { requeueAfterMs: Math.min(...waits) };
   }
 
-  async #carryOut({ set, hash }: DaemonView, plan: DaemonPlan): Promise<number | undefined> {
-    const waits: number[] = [];
+  async #carryOut({ set, hash }: DaemonView, plan: DaemonPlan): Promise<void> {
     const doomed = plan.delete.filter((pod) => {
       const waitMs = isPodFinished(pod) ? this.#untilRetryMs(set, pod, elapsedMs(this.#clock)) : 0;
-      if (waitMs > 0) waits.push(waitMs);
+      if (waitMs > 0) this.owned.wakeAfter(set, waitMs);
       return waitMs === 0;
     });
     const wanted = plan.create.slice(0, podsPerSyncMax).map((node) => daemonPod(set, node, hash));
     await this.owned.change(set, wanted, doomed.slice(0, podsPerSyncMax));
-    return waits.length === 0 ? undefined : Math.min(...waits);
   }
 
   /** Returns the remaining delay before a finished pod is replaced. Each time it returns 0, the next delay grows. */

@@ -3,7 +3,8 @@ import type { Test } from 'tap';
 import { sleep } from '../../../base/clock.ts';
 import type { Job, JobSpec } from '../../../api/types/batch-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
-import { events, jobs, pods } from '../../../client/resources.ts';
+import { events, jobs, namespaces, pods } from '../../../client/resources.ts';
+import { FakeStatus } from '../../../client/testing/fake-store.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { controllerRef } from '../claim.ts';
 import { startCluster } from '../testing/cluster.ts';
@@ -107,4 +108,32 @@ void t.test('a Job that meets its success policy just after a node has refused a
   end(podAt(0), 'Succeeded');
   await eventually('the Job ends', () => condition('Complete') ?? condition('Failed'));
   test.equal(condition('Complete')?.reason, 'SuccessPolicy');
+});
+
+void t.test('a terminating namespace frees a failed pod that waits for its replacement', async (test) => {
+  const spec = { completionMode: 'Indexed', backoffLimitPerIndex: 2 } as const;
+  const { server, store, list, end, patch, job } = await start(test, spec);
+  await eventually('a pod', () => list(pods).length === 1);
+  server.intercept = (method, path) =>
+    method === 'POST' && path.endsWith('/pods') ? new FakeStatus(403, 'Forbidden', 'terminating') : undefined;
+  const [pod] = list(pods);
+  end(pod!, 'Failed');
+  store.delete(pods, 'default', pod?.metadata?.name ?? '', undefined);
+  await eventually('the Job has seen the failure', () => job()?.status?.active === 0);
+  test.equal(list(pods).length, 1, 'the pod keeps the failure count');
+  patch(namespaces, 'default', { metadata: { finalizers: ['example.com/hold'] } });
+  store.delete(namespaces, '', 'default', undefined);
+  await eventually('the pod is gone', () => list(pods).length === 0);
+});
+
+void t.test('a suspended Job whose last pod succeeds has a start time, which a finished Job needs', async (test) => {
+  const { store, list, end, patch, condition, job } = await start(test, { podReplacementPolicy: 'Failed' });
+  await eventually('a pod', () => job()?.status?.active === 1);
+  store.delete(pods, 'default', list(pods)[0]?.metadata?.name ?? '', undefined);
+  await eventually('the pod terminates', () => job()?.status?.terminating === 1);
+  patch(jobs, 'j', { spec: { suspend: true } });
+  await eventually('suspended', () => condition('Suspended') !== undefined);
+  end(list(pods)[0]!, 'Succeeded');
+  await eventually('complete', () => condition('Complete') !== undefined);
+  test.ok(job()?.status?.startTime);
 });

@@ -112,12 +112,12 @@ class JobRuns {
     const backoff = this.#backoffs.get(key) ?? noBackoff;
     const view = observeJob({ job, pods: claimed, released, backoff, nowMs: this.#clock.nowMs(), correct });
     const verdict = verdictOf(view);
+    const deadlineMs = verdict ? undefined : untilDeadlineMs(job, view.nowMs, correct);
+    if (deadlineMs !== undefined) this.owned.wakeAfter(job, Math.max(batchMs, deadlineMs));
     const managed = await (verdict ? this.#stopPods(view, verdict, isCurrent) : this.#manage(view, mayManage));
     await this.#account(view, managed);
     if (managed.error !== undefined) throw managed.error;
-    const deadlineMs = managed.verdict ? undefined : untilDeadlineMs(job, this.#clock.nowMs(), correct);
-    const waits = [managed.waitMs, deadlineMs].filter((ms) => ms !== undefined);
-    return waits.length === 0 ? undefined : { requeueAfterMs: Math.max(batchMs, Math.min(...waits)) };
+    return managed.waitMs === undefined ? undefined : { requeueAfterMs: Math.max(batchMs, managed.waitMs) };
   }
 
   async #manage(view: JobView, mayManage: boolean): Promise<Managed> {
@@ -161,7 +161,9 @@ class JobRuns {
     const key = keyOf(view.job);
     const now = this.#now();
     const before = noted ?? view.job.status ?? {};
-    const started = before.startTime || isSuspended(view.job) ? before : { ...before, startTime: now };
+    // a suspended Job has no start time, but needs one to finish unless it had nothing to do
+    const hasStarted = !isSuspended(view.job) || (verdict !== undefined && view.job.spec?.completions !== 0);
+    const started = before.startTime || !hasStarted ? before : { ...before, startTime: now };
     const { status, release, isPartial } = accountFor(view, verdict, counts, started, now);
     let job = await this.#write(view.job, status);
     this.#backoffs.set(key, view.backoff);

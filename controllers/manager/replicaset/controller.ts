@@ -7,7 +7,6 @@ import { ifFound, messageOf } from '../../../client/api-errors.ts';
 import { overwriteStatus, retryOnConflict } from '../../../client/conflicts.ts';
 import { pods } from '../../../client/resources.ts';
 import { controllerOf, keyOf, type Lister, type ResourceClient } from '../../../client/types.ts';
-import type { Requeue } from '../../../client/work-queue.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { OwnedPods } from '../owned-pods.ts';
 import { podFromTemplate } from '../pod-from-template.ts';
@@ -64,7 +63,7 @@ class Replicas {
     this.#setClient = client.resource(kind.ref);
   }
 
-  async sync(set: ReplicaOwner, key: string, correct: CorrectTime): Promise<Requeue> {
+  async sync(set: ReplicaOwner, key: string, correct: CorrectTime): Promise<void> {
     const mayManage = this.#owned.mayManage(set);
     let active = await this.#owned.claim(set, (pod) => isPodActive(pod) && !this.#owned.isDeleted(key, pod));
     let deleted: readonly Pod[] = [];
@@ -79,12 +78,11 @@ class Replicas {
       if (deleted.length > 0) active = active.filter((pod) => !deleted.includes(pod));
     }
     const nowMs = this.#clock.nowMs();
+    this.#owned.wakeAfter(set, untilAvailableMs(active, set.spec?.minReadySeconds, nowMs, correct));
     const status = replicaSetStatus(set, active, failure, nowMs, rfc3339(nowMs), correct);
     const terminatingReplicas = this.#kind.countsTerminating ? this.#countTerminating(set, deleted) : undefined;
     await this.#writeStatus(set, { ...status, terminatingReplicas });
     if (error !== undefined) throw error;
-    const waitMs = untilAvailableMs(active, set.spec?.minReadySeconds, nowMs, correct);
-    return waitMs === undefined ? undefined : { requeueAfterMs: waitMs };
   }
 
   /** Counts terminating pods, including those that we have deleted but the cache still shows as active. */

@@ -8,7 +8,6 @@ import { overwriteStatus } from '../../../client/conflicts.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { persistentVolumeClaims, pods, statefulSets } from '../../../client/resources.ts';
 import { keyOf, type Lister, type ResourceClient } from '../../../client/types.ts';
-import type { Requeue } from '../../../client/work-queue.ts';
 import { assertOwnerStays, patchOwners } from '../claim.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { OwnedPods } from '../owned-pods.ts';
@@ -88,8 +87,8 @@ class Members {
     this.#written.forget(key);
   }
 
-  async sync(set: StatefulSet, correct: CorrectTime): Promise<Requeue> {
-    if (this.#written.isStale(set)) return undefined;
+  async sync(set: StatefulSet, correct: CorrectTime): Promise<void> {
+    if (this.#written.isStale(set)) return;
     const mayManage = this.owned.mayManage(set);
     const pods = await this.owned.claim(set, (pod) => ordinalOf(set, pod) !== undefined);
     const revisions = await this.#history.list(set, matcherOfSelector(set.spec?.selector));
@@ -98,6 +97,7 @@ class Members {
     const current = known.find((other) => nameOf(other) === set.status?.currentRevision) ?? revision;
     const nowMs = this.#clock.nowMs();
     const view: SetView = { set, pods, current: nameOf(current), update: nameOf(revision), nowMs, correct };
+    this.owned.wakeAfter(set, untilAvailableMs(pods, set.spec?.minReadySeconds, nowMs, correct));
     // The garbage collector may be orphaning a deleted set's claims. If we made the set their owner again, the claims
     // would be deleted with the set.
     const kept = set.metadata?.deletionTimestamp ? [] : pods;
@@ -109,15 +109,13 @@ class Members {
     }
     // Write the status after the claims: once it confirms a new retention policy, a client may delete the set.
     await this.#writeStatus(set, statefulSetStatus(view, collisionCount));
-    if (set.metadata?.deletionTimestamp) return undefined;
+    if (set.metadata?.deletionTimestamp) return;
     // After an error, still replace missing pods. Delete none, because their claims may have the wrong owners.
     const steps = planPods(view).filter(({ action }) => memberError === undefined || action === 'create');
     if (mayManage) await this.#carryOut(set, steps, known);
     if (memberError !== undefined) throw memberError;
     const live = new Set([nameOf(current), nameOf(revision), ...pods.map(revisionOf)]);
     await this.#history.truncate(set, revisions, (other) => live.has(nameOf(other)));
-    const requeueAfterMs = untilAvailableMs(pods, set.spec?.minReadySeconds, nowMs, correct);
-    return requeueAfterMs === undefined ? undefined : { requeueAfterMs };
   }
 
   /** Deletes or creates pods as `steps` say. A new pod waits while one of its claims is stale. */
