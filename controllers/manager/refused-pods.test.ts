@@ -1,4 +1,6 @@
 import t from 'tap';
+import type { DaemonSetStatus, ReplicaSetStatus } from '../../api/types/apps-v1.ts';
+import type { JobStatus } from '../../api/types/batch-v1.ts';
 import { rfc3339 } from '../../base/clock.ts';
 import { seededRandom } from '../../base/random.ts';
 import { TestClock } from '../../base/testing/test-clock.ts';
@@ -10,7 +12,9 @@ import { startCluster, template } from './testing/cluster.ts';
 /** After so many failures in a row, the work queue waits a minute before the next try. */
 const refusalsForLongestBackoff = 25;
 
-const available = (status) => (status?.availableReplicas ?? status?.numberAvailable) === 1;
+type Status = DaemonSetStatus & ReplicaSetStatus & JobStatus;
+
+const available = (status: Status) => (status?.availableReplicas ?? status?.numberAvailable) === 1;
 const cases = [
   { ref: replicaSets, controller: 'replicaset-controller', isDue: available },
   { ref: statefulSets, controller: 'statefulset-controller', isDue: available },
@@ -18,7 +22,7 @@ const cases = [
   {
     ref: jobs,
     controller: 'job-controller',
-    isDue: (status) => status?.conditions?.[0]?.reason === 'DeadlineExceeded',
+    isDue: (status: Status) => status?.conditions?.[0]?.reason === 'DeadlineExceeded',
   },
 ];
 
@@ -33,7 +37,7 @@ for (const [seed, { ref, controller, isDue }] of cases.entries()) {
       method === 'POST' && path.endsWith('/pods') && posts++ > 0
         ? new FakeStatus(403, 'Forbidden', 'quota')
         : undefined;
-    const status = () => store.get(ref, 'default', 'web').status;
+    const status = () => (store.get(ref, 'default', 'web') as { status: Status }).status;
     const runUntil = (what: string, stepMs: number, isDone: () => boolean) =>
       eventually(what, () => isDone() || void clock.advance(stepMs));
 
@@ -44,7 +48,7 @@ for (const [seed, { ref, controller, isDue }] of cases.entries()) {
     await runUntil('the backoff is long', 60_000, () => posts > refusalsForLongestBackoff);
 
     if (ref === jobs) {
-      const ageSeconds = Math.round((clock.nowMs() - Date.parse(status().startTime)) / 1000);
+      const ageSeconds = Math.round((clock.nowMs() - Date.parse(status().startTime!)) / 1000);
       patch(jobs, 'web', { spec: { activeDeadlineSeconds: ageSeconds + seconds } });
     }
     const conditions = [{ type: 'Ready', status: 'True', lastTransitionTime: rfc3339(clock.nowMs()) }];

@@ -142,7 +142,7 @@ class GarbageCollector {
     const node = this.#graph.get(uid);
     if (!node) return;
     if (node.isBeingDeleted && !node.isDeletingDependents) return;
-    // Foreground deletion also waits for the discovery and the informers of new kinds, because a dependent can be of any kind.
+    // Foreground deletion waits until new kinds are discovered and listed, because a dependent can be of any kind.
     const mayLackKinds = this.#definitionChanges.seen > this.#definitionChanges.discovered;
     if (node.isDeletingDependents && mayLackKinds) this.#discovery.runSoon();
     const isSettled = this.#monitors.isSettled && !mayLackKinds;
