@@ -169,7 +169,7 @@ async function runReplica(layout: Layout, name: string, readFlags: FlagReader, l
   const admitKeys = async (text: string): Promise<void> =>
     (await import('../plan/check-keys.ts')).admitReloadedKeys(loadState(layout.dataDir), text);
   const settings = options.flags && (await readFlags(layout, options, log, admitKeys));
-  if (layout.config.machines ?? options.flags) await (await import('../plan/check-keys.ts')).adoptKeys(layout);
+  if (layout.config.machines ?? options.flags) await (await import('../plan/check-keys.ts')).adoptKeys(layout, name);
   const exportsAudit = exportedKinds(layout.config.otlp, process.env).includes('audit');
   const audit = exportsAudit ? (await import('./log-export/audit-log.ts')).auditToFile(layout, name, log) : undefined;
   const noteDamage = (error: unknown): void => {

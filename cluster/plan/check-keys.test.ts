@@ -32,9 +32,11 @@ void t.test('a replica may start beside a running one exactly if each can read w
       );
       return { layout, keys: names.length > 0 ? names : ['identity'] };
     };
-    await adoptKeys(configure().layout); // an earlier run leaves its note behind
+    await adoptKeys(configure().layout, 'replica-1'); // an earlier run leaves its note behind
     const running = configure();
-    if (running.layout.config.flags['kube-apiserver']['encryption-provider-config']) await adoptKeys(running.layout);
+    if (running.layout.config.flags['kube-apiserver']['encryption-provider-config'])
+      await adoptKeys(running.layout, 'replica-1');
+    await adoptKeys(configure().layout, 'replica-2'); // a later start does not change the keys of replica-1
     const wanted = configure();
     await checkKeysOfRunning(wanted.layout, running.layout); // no replica runs yet
     noteStart(running.layout, 'replica-1', process.pid, 0);

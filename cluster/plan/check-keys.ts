@@ -53,10 +53,12 @@ export async function checkKeys(layout: Layout, existing = layout): Promise<KeyH
  * Runs in a replica before its API server reads the encryption keys, and checks and records them. The CLI has checked
  * them already, but the key file may have changed since.
  */
-export async function adoptKeys(layout: Layout): Promise<void> {
+export async function adoptKeys(layout: Layout, replica: string): Promise<void> {
   const keys = await checkKeys(layout);
+  if (keys === undefined) return;
+  if (!isDeepStrictEqual(keys, notedKeys(layout, replica) ?? {})) noteKeysInUse(layout, keys, replica);
   const noted = notedKeys(layout) ?? (layout.config.machines ? undefined : {}); // a single machine may invite others later
-  if (keys !== undefined && !isDeepStrictEqual(keys, noted)) noteKeysInUse(layout, keys);
+  if (!isDeepStrictEqual(keys, noted)) noteKeysInUse(layout, keys);
 }
 
 /** How long to hold the change lease after a reload: enough for the other local replicas to poll the key file twice. */

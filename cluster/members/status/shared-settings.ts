@@ -89,12 +89,15 @@ export async function configuredKeys({ flags }: ClusterConfig): Promise<KeyHashe
   }
 }
 
-const fileOf = ({ runDir }: Layout): string => join(runDir, 'keys-in-use');
+/** The keys that a replica loaded at its start. Without `replica`, the keys that any replica has loaded last. */
+const fileOf = ({ runDir }: Layout, replica?: string): string =>
+  join(runDir, replica === undefined ? 'keys-in-use' : `keys-of-${replica}`);
 
-export const noteKeysInUse = (layout: Layout, keys: KeyHashes): void =>
-  writeWholeSync(fileOf(layout), JSON.stringify(keys));
+export const noteKeysInUse = (layout: Layout, keys: KeyHashes, replica?: string): void =>
+  writeWholeSync(fileOf(layout, replica), JSON.stringify(keys));
 
-export const notedKeys = (layout: Layout): KeyHashes | undefined => readLinkFile<KeyHashes>(fileOf(layout));
+export const notedKeys = (layout: Layout, replica?: string): KeyHashes | undefined =>
+  readLinkFile<KeyHashes>(fileOf(layout, replica));
 
 /** Returns hashes of the encryption keys that this machine's API servers last loaded, at startup or on a reload. */
 export const keysInUse = async (layout: Layout): Promise<KeyHashes | undefined> =>
@@ -107,7 +110,8 @@ export function fixedKeysOf(layout: Layout, replica: string): KeyHashes | undefi
   const before = oldSettingsOf(layout, replica)['flags.kube-apiserver'] as FlagMap | undefined;
   const flags = before ?? layout.config.flags['kube-apiserver'];
   if (flags[flag] === undefined) return {};
-  return reloadsKeys(flags) ? undefined : notedKeys(layout);
+  // older versions keep no record for each replica
+  return reloadsKeys(flags) ? undefined : (notedKeys(layout, replica) ?? notedKeys(layout));
 }
 
 /** True if automatic reload is on, but the API servers have not loaded the file's current keys yet. */
