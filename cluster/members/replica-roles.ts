@@ -1,6 +1,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { syncToDisk, writeWholeSync } from '../../base/files/write-whole.ts';
+import { hasOwnStore } from '../state/config/external-store.ts';
 import { isVoting, otherMachines, ownMachine, readStateFile, replicaNamesOf } from '../state/config/machine-table.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -18,7 +19,10 @@ export const removedReason = 'removed with `kuorum member remove`';
 
 const fileOf = (layout: Layout): string => join(layout.dataDir, 'membership.json');
 
-export const replicaRoles = (layout: Layout): ReplicaRoles => readStateFile<ReplicaRoles>(fileOf(layout)) ?? {};
+const storedRoles = (layout: Layout): ReplicaRoles => readStateFile<ReplicaRoles>(fileOf(layout)) ?? {};
+
+/** With an external etcd, no replica has a role. The file stays for a return to the cluster's own store. */
+export const replicaRoles = (layout: Layout): ReplicaRoles => (hasOwnStore(layout.config) ? storedRoles(layout) : {});
 
 export function refuseRemovedReplica(layout: Layout, name: string): void {
   if (replicaRoles(layout)[name] !== 'removed') return;
@@ -45,7 +49,7 @@ export function votersOf(layout: Layout): string[] {
 
 /** Records a replica's role. `undefined` makes the replica an ordinary member. */
 export function setReplicaRole(layout: Layout, replica: string, role: ReplicaRole | undefined): void {
-  const { [replica]: _, ...others } = replicaRoles(layout);
+  const { [replica]: _, ...others } = storedRoles(layout);
   const roles = role === undefined ? others : { ...others, [replica]: role };
   if (Object.keys(roles).length === 0) {
     rmSync(fileOf(layout), { force: true });
