@@ -18,6 +18,7 @@ import {
   stepText,
 } from '../../cluster/cluster.ts';
 import { allReplicas, loadState, refuseOnMachines, type Layout, type ReplicaPlace } from '../../cluster/files.ts';
+import { checkFlags } from '../components/check-flags.ts';
 import { printDryRun } from '../print-dry-run.ts';
 import { alignColumns } from '../../base/text/align-columns.ts';
 
@@ -86,6 +87,8 @@ export async function changeMember(
     const advice = adviceOnMachines[change];
     if (advice !== undefined) refuseOnMachines(layout.config, what, advice);
     const { name } = replicaNamed(layout, target);
+    // the new member's replica reads the files that the flags name, which may have changed since the others started
+    if (change === 'add' || change === 'replace') await checkFlags(layout);
     const request = { do: change, replica: name };
     if (isDryRun) return printDryRun((await planMemberRequest(layout, request)).map(stepText));
     const aside = (await changeMembers(layout, request, { what, say: print, detail: print })).get(name);

@@ -27,10 +27,14 @@ export async function scale(dataDir: string, { replicas, nodes, drainTimeout, dr
     // on several machines, `config.replicas` keeps the number that the cluster began with, so the plan sees no change
     if (replicas !== undefined && replicas !== own.length)
       refuseOnMachines(config, 'a change of replicas', 'Use `kuorum invite --replica` and `kuorum machine remove`');
-    // new replicas read the files that the flags name, which may have changed since the others started
-    if (replicas !== undefined && replicas > own.length) await checkFlags(layout);
     const origin = originAfterScale(dataDir, { replicas, nodes });
-    return Cluster.plan({ config: withChoices(config, { replicas, nodes }, 'flags', false), origin }, print);
+    const plan = await Cluster.plan(
+      { config: withChoices(config, { replicas, nodes }, 'flags', false), origin },
+      print,
+    );
+    // a starting replica reads the files that the flags name, which may have changed since the others started
+    if ((replicas ?? 0) > own.length || plan.steps.some((step) => step.do === 'restart')) await checkFlags(layout);
+    return plan;
   };
   if (dryRun === true) return printSteps(await planFor(loadState(dataDir)));
   await changeCluster(dataDir, async (layout) => {
