@@ -5,7 +5,7 @@ import { layoutOf } from '../state/layout/layout.ts';
 import { hashOf, newSecret } from '../link/identity.ts';
 import { ensurePki, leafCertificatesOf } from '../state/pki/cluster-pki.ts';
 import { setReplicaRole } from '../members/replica-roles.ts';
-import { checkClock, checkRanges, checkResumesJoin, joinedConfig } from '../plan/plan-join.ts';
+import { checkClock, checkRanges, checkResumesJoin, joinedConfig, planAdmission } from '../plan/plan-join.ts';
 import { type Host, offer, pkiFilesFor } from './admission.ts';
 import { saveInvitation } from './invitations.ts';
 import { checkLinkPort, invite, listeningOf, machineName } from './invite.ts';
@@ -42,6 +42,20 @@ void t.test('a join with a wrong, used or expired token is refused (kubernetes#8
     { replicas: [], nodes: [3] },
     'the machine that used the token may retry, but only in the role that it was invited for',
   );
+});
+
+void t.test('while a voter is down, only a worker or a machine that is already in the table may join', (t) => {
+  const { network } = parseClusterConfig('', '/');
+  const admit =
+    (isReplica: boolean, key = 'new', name = 'n') =>
+    () => {
+      const invitation = { id: '', isReplica, untilMs: 1 };
+      planAdmission(key, { version, name, nodeCount: 1 }, { invitation, nowMs: 0, table, network, downVoter: 'c' });
+    };
+  t.throws(admit(true), /while the machine c is down.*`kuorum machine remove c`/);
+  t.doesNotThrow(admit(false));
+  t.doesNotThrow(admit(true, a.key, 'a'));
+  t.end();
 });
 
 void t.test('a worker gets no CA key, no access to the store, and no certificates of other machines', async (t) => {

@@ -3,7 +3,7 @@ import { systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/user-error.ts';
 import { version } from '../../base/version.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
-import { ownMachine, type Machine, type MachineTable } from '../state/config/machine-table.ts';
+import { isVoting, ownMachine, type Machine, type MachineTable } from '../state/config/machine-table.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { initialReplicaCountOf } from '../state/layout/state.ts';
 import type { Address } from '../link/addresses.ts';
@@ -94,7 +94,7 @@ async function probeFromAll(host: Host, probed: Probed): Promise<ObservedByInvit
 
 /**
  * Returns the cluster's settings and machine table to a joining machine. If the request includes that machine's
- * addresses, this also checks that the store has a quorum, and that the running replicas can dial a joining replica.
+ * addresses, this also checks that the store has a quorum, and that all voters run and can dial a joining replica.
  */
 export async function offer(host: Host, key: string, opening: OpeningMessage): Promise<Offer> {
   const layout = host.layout();
@@ -104,7 +104,8 @@ export async function offer(host: Host, key: string, opening: OpeningMessage): P
   if (probed) await changeTable(layout, host.link);
   const unreachedBy =
     probed && isReplica ? await probeFromAll(host, { key, hosts: probed.hosts, port: probed.port }) : undefined;
-  const { table } = planAdmission(key, opening, { ...observeInviter(host, opening), unreachedBy });
+  const downVoter = probed && host.link.table.machines.find((each) => isVoting(each) && !host.link.isUp(each))?.name;
+  const { table } = planAdmission(key, opening, { ...observeInviter(host, opening), downVoter, unreachedBy });
   // do not share the OTLP endpoint and headers, because they may hold secrets
   const shared = { ...config, otlp: { ...config.otlp, endpoint: '', headers: [] }, machines: undefined };
   const keys = isReplica ? await keysInUse(layout) : undefined;

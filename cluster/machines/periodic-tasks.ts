@@ -30,7 +30,7 @@ import { deleteInvitation, invitationsIn, saveInvitation } from './invitations.t
 import { revertToSingleMachine } from './invite.ts';
 import { changeInLink, isLinkNeeded, optionsOfLink, removeMachine } from './remove-machine.ts';
 import { changeTable } from './stored-table.ts';
-import { nextVoterChange } from '../members/table-changes.ts';
+import { mayChangeVoters } from '../members/table-changes.ts';
 import { renewWorkerCertificates } from './worker-certificates.ts';
 
 type Duty = (host: Host, own: Machine, log: Log) => Promise<void> | undefined;
@@ -60,10 +60,9 @@ async function performMemberRequest(host: Host, request: MemberRequest, what: st
 }
 
 const chooseVoters: Duty = (host, own, log) => {
-  const change = nextVoterChange(host.link.table, (machine) => host.link.isUp(machine));
-  if (change?.by !== own) return undefined;
+  if (!mayChangeVoters(host.link.table, (machine) => host.link.isUp(machine))) return undefined;
   const choose = (): Promise<void> => performMemberRequest(host, { do: 'choose-voters' }, 'the choice of voters', log);
-  return change.do === 'promote' ? choose() : withLock(host.layout(), log, choose);
+  return own.isLearner ? choose() : withLock(host.layout(), log, choose);
 };
 
 const removeLeftovers: Duty = async (host, _, log) => {

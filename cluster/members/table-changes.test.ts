@@ -39,6 +39,8 @@ void t.test('a new machine gets the lowest free replica and node numbers, and ke
   });
   t.strictSame(table.removed, ['b']);
   t.equal(withMachine(table, newcomer, network), table);
+  for (const change of [{ name: 'other' }, { nodeCount: 1 }])
+    t.throws(() => withMachine(table, { ...newcomer, ...change }, network), /with `--name n --nodes 2`/);
   t.end();
 });
 

@@ -2,7 +2,14 @@
 import { UserError } from '../../base/user-error.ts';
 import { checkNetworks } from '../state/config/check-networks.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
-import { isVoting, removedKeysMax, type Machine, type MachineTable } from '../state/config/machine-table.ts';
+import {
+  isVoting,
+  ownMachine,
+  removedKeysMax,
+  type Machine,
+  type Machines,
+  type MachineTable,
+} from '../state/config/machine-table.ts';
 import { nodeProcessesMax } from '../state/config/network-ranges.ts';
 import { machinesMax } from '../link/shapes.ts';
 import { numbers, replicasMax } from '../state/layout/layout.ts';
@@ -28,7 +35,12 @@ export function withMachine(
 ): MachineTable {
   const { name, key, isReplica, nodeCount } = newcomer;
   const { machines } = table;
-  if (machines.some((machine) => machine.key === key)) return table;
+  const known = machines.find((machine) => machine.key === key);
+  if (known?.name === name && known.nodes.length === nodeCount) return table;
+  if (known !== undefined) {
+    const flags = `--name ${known.name} --nodes ${known.nodes.length}`;
+    throw new UserError(`an interrupted join has added this machine with \`${flags}\`. Repeat it with these values`);
+  }
   if (machines.some((machine) => machine.name === name)) {
     throw new UserError(
       `the cluster already has a machine named ${name}. Choose another name with --name. If this machine was ` +
@@ -100,4 +112,14 @@ export function nextVoterChange(
   return crowded !== undefined && voting.length >= 3 && voting.every(isUp)
     ? { do: 'keep-one', by: crowded }
     : undefined;
+}
+
+/**
+ * True if this machine may have to change the voters. That holds for each learner while a promotion is due, because
+ * only the store knows which learners have started.
+ */
+export function mayChangeVoters(table: Machines, isUp: (machine: Machine) => boolean): boolean {
+  const change = nextVoterChange(table, isUp);
+  const own = ownMachine(table);
+  return change?.do === 'promote' ? own?.isLearner === true : change !== undefined && change.by === own;
 }

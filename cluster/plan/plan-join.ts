@@ -24,6 +24,8 @@ export interface ObservedByInviter {
   readonly nowMs: number;
   readonly table: MachineTable;
   readonly network: ClusterConfig['network'];
+  /** the name of a voting machine that does not answer */
+  readonly downVoter?: string | undefined;
   /** the first machine that could not connect to the newcomer; only machines that run a replica try */
   readonly unreachedBy?: { readonly name: string; readonly why: string; readonly port: number } | undefined;
 }
@@ -34,7 +36,7 @@ const isJoinRequest = object({ name: isMachineName, nodeCount: isCount });
 export function planAdmission(
   key: string,
   request: OpeningMessage,
-  { invitation, nowMs, table, network, unreachedBy }: ObservedByInviter,
+  { invitation, nowMs, table, network, downVoter, unreachedBy }: ObservedByInviter,
 ): { readonly table: MachineTable; readonly used: Invitation } {
   const again = 'Get a new one with `kuorum invite`';
   if (invitation === undefined) throw new UserError(`the token is wrong, or has expired. ${again}`);
@@ -50,6 +52,12 @@ export function planAdmission(
   }
   const { name, nodeCount } = checked(isJoinRequest, request);
   const entered = withMachine(table, { name, nodeCount, key, isReplica }, network);
+  if (isReplica && downVoter !== undefined && entered !== table) {
+    throw new UserError(
+      `the store accepts no new replica while the machine ${downVoter} is down. Run \`kuorum up\` there, or ` +
+        `\`kuorum machine remove ${downVoter}\` on the inviting machine, and then repeat this command`,
+    );
+  }
   // a replica that only some machines reach would be cut off if those machines failed
   if (unreachedBy !== undefined) {
     throw new UserError(

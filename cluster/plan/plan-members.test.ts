@@ -1,4 +1,5 @@
 import t from 'tap';
+import { tableOf } from '../members/testing/fake-machines.ts';
 import { type ObservedMembers, planMembers } from './plan-members.ts';
 
 void t.test('planMembers removes no member that could not rejoin because of a member of another tool', (t) => {
@@ -35,5 +36,18 @@ void t.test('a refused removal does not advise starting a replica that runs with
   t.throws(() => planMembers({ do: 'remove', replica: 'replica-2' }, observed), {
     message: /majority\. replica-1 runs, but does not reach the leader\. Check its network$/,
   });
+  t.end();
+});
+
+void t.test('a learner whose replica has not started does not keep another from its promotion', (t) => {
+  const members = ['replica-1', 'replica-2', 'replica-4'].map((name) => ({
+    name,
+    isLearner: name === 'replica-4',
+    hasStarted: true,
+  }));
+  const views = Object.fromEntries(members.map(({ name }) => [name, { state: 'answered', answer: { errors: [] } }]));
+  const table = { ...tableOf('A B c d'), own: 'd' };
+  const observed = { members, views, table, answering: ['a', 'b', 'c', 'd'], paused: [] } as unknown as ObservedMembers;
+  t.hasStrict(planMembers({ do: 'choose-voters' }, observed)[0], { do: 'promote', replicas: ['replica-4'] });
   t.end();
 });

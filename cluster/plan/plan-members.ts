@@ -240,12 +240,16 @@ function keepOneReplica(observed: ObservedMembers, own: Machine): Step[] {
 }
 
 function chooseVoters(observed: ObservedMembers, table: Machines): Step[] {
-  const change = nextVoterChange(table, ({ key }) => observed.answering.includes(key));
+  // a machine that is still joining may not have started its replica yet, and must not hold up the other learners
+  const runs = (name: string): boolean => memberIn(observed, name)?.hasStarted === true && !isDown(observed, name);
+  const change = nextVoterChange(
+    table,
+    (machine) =>
+      observed.answering.includes(machine.key) && (!machine.isLearner || replicaNamesOf(machine).every(runs)),
+  );
   if (change === undefined || change.by !== ownMachine(table)) return [];
   if (change.do === 'keep-one') return keepOneReplica(observed, change.by);
   const replicas = change.machines.flatMap(replicaNamesOf);
-  // a machine that is still joining may not have started its replica yet
-  if (!replicas.every((name) => memberIn(observed, name)?.hasStarted === true && !isDown(observed, name))) return [];
   return [
     { do: 'promote', replicas, isChosen: true },
     { do: 'change-machines', machines: change.machines, change: { isLearner: false } },

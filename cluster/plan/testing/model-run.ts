@@ -6,7 +6,7 @@ import { type Random, seededRandom } from '../../../base/random.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { isVoting, otherMachines, ownMachine } from '../../state/config/machine-table.ts';
 import { yieldsToDuplicate } from '../../link/conflicts.ts';
-import { nextVoterChange } from '../../members/table-changes.ts';
+import { mayChangeVoters, nextVoterChange } from '../../members/table-changes.ts';
 import { tableOf } from '../../members/testing/fake-machines.ts';
 import { lossesText, newestTable } from '../../members/status/fault-tolerance.ts';
 import { type MemberRequest, removerOf } from '../plan-members.ts';
@@ -257,8 +257,8 @@ export class ModelRun {
     if (damagedOn(host).length > 0 || isHealing) this.#change(host, { do: 'heal' }, true);
     if (host.table === undefined) return;
     const peers = this.#world.peersOf(host);
-    const change = nextVoterChange(host.table, ({ key }) => peers.some((peer) => peer.key === key));
-    if (change?.by.key === host.key) this.#change(host, { do: 'choose-voters' }, true);
+    const isUp = ({ key }: { key: string }): boolean => peers.some((peer) => peer.key === key);
+    if (mayChangeVoters(host.table, isUp)) this.#change(host, { do: 'choose-voters' }, true);
     else if (this.#random.below(4) === 0) this.#change(host, { do: 'tidy' }, true);
   }
 
