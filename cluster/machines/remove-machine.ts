@@ -2,6 +2,7 @@
  * `kuorum machine remove` and `kuorum leave`. Both ask a remaining machine to plan and perform the removal in its link
  * process (the process that connects it to the other machines).
  */
+import { systemClock } from '../../base/clock.ts';
 import { UserError } from '../../base/user-error.ts';
 import { otherMachines, ownMachine, refuseRemoved, type Machine } from '../state/config/machine-table.ts';
 import type { Layout } from '../state/layout/layout.ts';
@@ -34,12 +35,16 @@ function removalOptions(host: Host, key: string): RunOptions {
 }
 
 let changesUnderWay = 0;
+/** A removed machine learns of its removal when it dials again, so the port stays open for this long afterwards. */
+const redialMs = 10_000;
+let staysOpenUntilMs = -Infinity;
 
 /** Performs a membership change in the link process, which must not end before the change has finished. */
 export async function changeInLink(host: Host, request: MemberRequest, options: RunOptions): Promise<void> {
   changesUnderWay++;
   try {
     await changeMembers(host.layout(), request, options);
+    staysOpenUntilMs = systemClock.monotonicMs() + redialMs;
   } finally {
     changesUnderWay--;
   }
@@ -50,7 +55,10 @@ export async function changeInLink(host: Host, request: MemberRequest, options: 
  * its removal must still delete Nodes, release the lease and answer the caller.
  */
 export const isLinkNeeded = ({ layout, link }: Host): boolean =>
-  otherMachines(link.table).length > 0 || changesUnderWay > 0 || invitationsIn(layout().dataDir).length > 0;
+  otherMachines(link.table).length > 0 ||
+  changesUnderWay > 0 ||
+  systemClock.monotonicMs() < staysOpenUntilMs ||
+  invitationsIn(layout().dataDir).length > 0;
 
 /** Removes the machine with this key. It runs in the link process of a remaining machine that has a replica. */
 export const removeMachine = (host: Host, key: string): Promise<void> =>

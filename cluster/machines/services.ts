@@ -89,7 +89,8 @@ export async function serveCommands({ link, layout }: Host, serve: Service): Pro
   const pass = async (socket: Socket): Promise<void> => {
     const { to, request } = (await readMessage(socket, handshakeTimeoutMs)) as { to: string; request: Request };
     const machine = link.table.machines.find(({ key }) => key === to);
-    if (machine === undefined) throw new UserError('the machine is not in the cluster');
+    if (machine === undefined)
+      throw new UserError('the machine that was asked has just left the cluster. Run the command again');
     if (to === link.table.own) serve(socket, machine, request);
     else joinSockets(socket, await link.open(machine, request));
   };
