@@ -4,7 +4,7 @@ import { pollUntil } from '../../base/time/poll-until.ts';
 import { ownDurationMs } from '../../base/time/go-duration.ts';
 import { longWaits } from '../../base/time/long-wait.ts';
 import { print, notice } from '../../base/print.ts';
-import { abortOnEndSignals } from '../../base/system/end-signals.ts';
+import { abortOnEndSignals, afterFirstEndSignal } from '../../base/system/end-signals.ts';
 import { kubeconfigLine } from './kubeconfig-line.ts';
 import { UserError } from '../../base/user-error.ts';
 import {
@@ -66,7 +66,9 @@ export async function invite(dataDir: string, flags: InviteFlags): Promise<void>
     throw new UserError(`--ttl must be a duration from 1s to 168h, such as 10m, not "${flags.ttl}"`);
   }
   const options = { ...flags, isReplica: flags.replica === true, lifeMs };
-  const token = await changeCluster(dataDir, (layout) => machines.invite(layout, options, notice));
+  const token = await changeCluster(dataDir, (layout) =>
+    machines.invite(layout, { ...options, signal: afterFirstEndSignal('No token was made') }, notice),
+  );
   if (process.stdout.isTTY)
     print(
       pc.dim(`Run this on the other machine. It works once, within ${flags.ttl}, and grants cluster admin rights:`),

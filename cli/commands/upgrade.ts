@@ -1,6 +1,5 @@
-import { notice, print } from '../../base/print.ts';
-import { endSignals } from '../../base/system/end-signals.ts';
-import { UserError } from '../../base/user-error.ts';
+import { print } from '../../base/print.ts';
+import { afterFirstEndSignal } from '../../base/system/end-signals.ts';
 import { version } from '../../base/version.ts';
 import { Cluster, keptExportVariables, ownComponents, replicaRoles, runningComponents } from '../../cluster/cluster.ts';
 import { loadState, plainName, type Layout } from '../../cluster/files.ts';
@@ -12,18 +11,6 @@ import { printProgress, printSteps } from './plan-text.ts';
 export interface UpgradeOptions {
   readonly allowOutage?: boolean;
   readonly dryRun?: boolean;
-}
-
-/** The first signal ends the upgrade between two steps, so that no component stays down. A second ends it at once. */
-function afterFirstEndSignal(): AbortSignal {
-  const abort = new AbortController();
-  const end = (): void => {
-    for (const name of endSignals) process.off(name, end);
-    notice('stopping after the current step. Press Ctrl-C again to stop at once');
-    abort.abort(new UserError('interrupted. Run `kuorum upgrade` again to continue', 130));
-  };
-  for (const name of endSignals) process.on(name, end);
-  return abort.signal;
 }
 
 /** Restarts each component that runs from another Kuorum installation, so that it runs from this one. */
@@ -41,7 +28,7 @@ export async function upgrade(dataDir: string, { allowOutage = false, dryRun = f
       const plan = await cluster.planUpgrade(allowOutage);
       return plan.steps.length === 0 ? isCurrent() : printSteps(plan);
     }
-    const signal = afterFirstEndSignal();
+    const signal = afterFirstEndSignal('Run `kuorum upgrade` again to continue');
     const hasChanged = await cluster.upgrade(allowOutage, { progress: printProgress, say: print, signal });
     if (hasChanged) print(`${name} runs kuorum ${version}`);
     else isCurrent();

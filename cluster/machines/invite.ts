@@ -36,6 +36,8 @@ export interface MachineChoices {
 export interface InviteOptions extends MachineChoices {
   readonly isReplica: boolean;
   readonly lifeMs: number;
+  /** if it aborts, the restarts are still completed, because a repeated `invite` would skip them */
+  readonly signal?: AbortSignal;
 }
 
 /** Returns the chosen name, or one made from the host name. */
@@ -132,6 +134,8 @@ async function ensureLink(before: Layout, key: string, listening: Listening, opt
   if (own !== undefined && options.name !== undefined && machineName(options) !== own.name) {
     throw new UserError(`this machine is named ${own.name}, which cannot change. Leave out --name`);
   }
+  // a machine with a table does not start without its address file
+  if (own === undefined) writeAddressFile(path, { addresses: [], ...listening });
   const layout = own === undefined ? beginTable(before, key, machineName(options)) : before;
   if (isSameListening(known, listening) && stateOf(layout, linkName).pid !== undefined) return layout;
   await stopComponents(layout, [linkName]);
@@ -182,6 +186,7 @@ export async function invite(before: Layout, options: InviteOptions, say: Report
     await startOne(layout, name);
   }
   if (before.config.machines === undefined) await labelNodes(layout);
+  options.signal?.throwIfAborted();
   const secret = newSecret();
   const untilMs = systemClock.nowMs() + options.lifeMs;
   const { isReplica } = options;
