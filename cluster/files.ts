@@ -65,3 +65,4 @@ export {
 export { linkedClusters } from './state/project/state-home.ts';
 export { clusterUidIn, firstKey } from './state/layout/cluster-uid.ts';
 export { refuseOtherFile } from './state/project/other-file.ts';
+export { hasUnfinishedJoin, refuseUnfinishedJoin } from './state/layout/unfinished-join.ts';

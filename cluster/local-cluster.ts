@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { removeOrEmpty } from '../base/files/data-folder.ts';
 import { namesIn } from './state/folders/folder-content.ts';
@@ -15,7 +15,8 @@ import { findState, loadState } from './state/layout/state.ts';
 import type { ReportProgress } from './members/set-aside.ts';
 import { clockWarning } from './state/pki/cluster-pki.ts';
 import { killComponent, pauseComponent, resumeComponent } from './processes/component-signals.ts';
-import { haltsFile, isInFleet, setHalt, type Halt } from './processes/fleet.ts';
+import { refuseUnfinishedJoin } from './state/layout/unfinished-join.ts';
+import { isInFleet, maybeForgetHalts, setHalt, type Halt } from './processes/fleet.ts';
 import { checkRunFiles, everyComponent, linesOfLastRun, stateOf, type ComponentState } from './processes/processes.ts';
 import { startComponent } from './processes/real-nodes.ts';
 import { endLostNamespaces, stopComponents } from './processes/stop-components.ts';
@@ -61,6 +62,7 @@ export class Cluster {
     refuseRoot(wanted.config.dataDir);
     const existing = findState(wanted.config.dataDir);
     if (existing) refuseSingleProcess(existing);
+    else refuseUnfinishedJoin(wanted.config.dataDir);
     const machines = existing?.config.machines;
     if (machines !== undefined) wanted = { ...wanted, config: { ...wanted.config, machines } };
     const layout = layoutDuring(wanted.config, existing?.replicas.length);
@@ -146,7 +148,7 @@ export class Cluster {
   async stop(names?: readonly string[], graceMs?: number): Promise<void> {
     const processes = (names ?? everyComponent(this.layout).reverse()).filter((name) => !this.#halt(name, 'stopped'));
     if (processes.length > 0) await stopComponents(this.layout, processes, graceMs);
-    if (processes.includes(fleetName)) rmSync(haltsFile(this.layout), { force: true }); // a new fleet runs all nodes
+    if (processes.includes(fleetName)) maybeForgetHalts(this.layout);
     if (names === undefined) await endLostNamespaces(this.layout);
   }
 

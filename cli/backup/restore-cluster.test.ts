@@ -99,5 +99,16 @@ void t.test(
       const { meta } = await storeOf(replicas[0]!);
       t.strictSame(meta, { revision, compactRevision: revision }, 'each restore has a higher revision than the last');
     }
+
+    t.notMatch(output(), /Warning/);
+    const admin = new TestClient(cluster.clientUrl(0));
+    t.teardown(() => admin.close());
+    await admin.call('Auth/UserAdd', { name: 'root', password: 'secret' });
+    await admin.call('Auth/UserGrantRole', { user: 'root', role: 'root' });
+    await admin.call('Auth/AuthEnable', {});
+    const { token } = await admin.call('Auth/Authenticate', { name: 'root', password: 'secret' });
+    writeFileSync(backup, await takeSnapshot(cluster.clientUrl(0), { token }));
+    await restoreCluster(backup, { dataDir, file, bumpRevision: 0 });
+    t.match(output(), /^Warning: .* no user kube-apiserver-etcd-client/m, 'a backup that locks the API servers out');
   },
 );

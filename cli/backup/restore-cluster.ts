@@ -2,6 +2,8 @@ import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { print, notice } from '../../base/print.ts';
 import { bootstrapOf } from '../../store/etcd/options/member-options.ts';
+import type { BackupFile } from '../../store/etcd/backup/backup-file.ts';
+import { authName, bucketName } from '../../store/etcd/backup/backup-schema.ts';
 import { type Restored, restoreBackup } from '../../store/etcd/backup/restore.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
@@ -20,6 +22,7 @@ import {
   checkBackupFile,
   findFolder,
   refuseOtherFile,
+  refuseUnfinishedJoin,
   findState,
   layoutOf,
   noteOrigin,
@@ -32,6 +35,7 @@ import {
 } from '../../cluster/files.ts';
 import type { Layout } from '../../cluster/files.ts';
 import { reportRestored } from './snapshot-actions.ts';
+import { withBackup } from './with-backup.ts';
 
 export interface RestoreClusterOptions {
   readonly file?: string;
@@ -42,6 +46,15 @@ export interface RestoreClusterOptions {
 
 const instead = 'Use `etcdutl snapshot restore`, or restore into a new cluster without store.endpoints';
 const unchanged = 'Nothing was changed';
+
+const storeUser = 'kube-apiserver-etcd-client';
+const lockedOutText =
+  `Warning: the backup has authentication enabled, but no user ${storeUser}, so the API servers cannot read it. ` +
+  `While \`kuorum up\` waits, run \`etcdctl --user root user add ${storeUser} --no-password\` and ` +
+  `\`etcdctl --user root user grant-role ${storeUser} root\` (see docs/guides/users-and-roles.md)`;
+
+const locksOutApiServers = (backup: BackupFile): boolean =>
+  backup.get(bucketName.auth, authName.enabled)?.[0] === 1 && backup.get(bucketName.authUsers, storeUser) === undefined;
 
 function refuseRunning(layout: Layout): void {
   const running = runningComponents(layout).map(plainName);
@@ -84,6 +97,7 @@ export async function restoreCluster(backup: string, options: RestoreClusterOpti
     // restore into the existing cluster; if its data folder is lost, into the cluster that cluster.yaml describes
     const existing = findState(dataDir);
     if (existing) refuseOtherFile(options, place, existing.config);
+    else refuseUnfinishedJoin(dataDir);
     const wanted = existing ? undefined : wantedFor({ file: options.file, dataDir: options.dataDir }, place, dataDir);
     const layout = existing ?? layoutOf(wanted!.config);
     requireOwnStore(layout.config, 'a restore', instead);
@@ -103,6 +117,7 @@ export async function restoreCluster(backup: string, options: RestoreClusterOpti
     updateState(dataDir, { restoredRevision: Math.max(restored.revision, restoredRevisionOf(dataDir)) });
     await doWork(layout, { kind: 'restore' }, print);
     reportRestored(backup, counted(layout.replicas.length, 'replica'), restored);
+    if (await withBackup(backup, locksOutApiServers, { checkHash: false })) print(lockedOutText);
     if (existing === undefined)
       print(`This is a new cluster in ${place.folder}. To restore into an existing one, name it with --data-dir.`);
     print(`\`kuorum up${clusterFlag(options)}\` starts the cluster with the restored data.`);

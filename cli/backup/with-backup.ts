@@ -4,7 +4,7 @@ import { BackupFile } from '../../store/etcd/backup/backup-file.ts';
 export async function withBackup<T>(
   file: string,
   use: (backup: BackupFile) => T | Promise<T>,
-  options?: { readonly needsHash: boolean },
+  options?: Parameters<typeof BackupFile.open>[1],
 ): Promise<T> {
   const backup = await BackupFile.open(file, options);
   try {

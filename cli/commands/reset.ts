@@ -16,6 +16,7 @@ import {
   findFolder,
   hasCluster,
   hasOwnStore,
+  hasUnfinishedJoin,
   haltOf,
   linkTarget,
   loadStateOrDefaults,
@@ -75,8 +76,11 @@ export async function deleteCluster(folder: string, printsResult = true): Promis
  */
 async function deleteRemains(folder: string): Promise<boolean> {
   const original = originalOf(folder);
-  if (original !== undefined || (linkTarget(folder) !== undefined && !hasCluster(folder))) {
-    const dataDir = resolveDataDir(folder);
+  const dataDir = resolveDataDir(folder);
+  if (
+    original !== undefined ||
+    (linkTarget(folder) !== undefined && !hasCluster(folder) && !hasUnfinishedJoin(dataDir))
+  ) {
     const data =
       dataDir === folder
         ? ''

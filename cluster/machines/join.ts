@@ -16,7 +16,8 @@ import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { withTemporaryFolder } from '../../base/files/with-temporary-folder.ts';
 import { valueAt } from '../state/config/config-values.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
-import { linkFileOf, linkName, saveTable } from '../state/config/machine-table.ts';
+import { linkName, saveTable } from '../state/config/machine-table.ts';
+import { askedFileOf } from '../state/layout/unfinished-join.ts';
 import { layoutOf, type Layout } from '../state/layout/layout.ts';
 import { saveState } from '../state/layout/state.ts';
 import { hostsOf, interfaceHosts, writeAddressFile, type Listening } from '../link/addresses.ts';
@@ -121,12 +122,6 @@ async function withPort<T>(identity: Identity, listening: Listening, ask: (place
   const probed = await openPort({ identity, port, isKnown: () => false, accept: (socket) => socket.destroy() });
   return ask({ hosts: hostsOf(listening), port }).finally(() => probed.stop());
 }
-
-/**
- * This file is written before the `admit` request, so if it exists, the cluster may already know this machine's key. It
- * contains the hash of the token that was used.
- */
-const askedFileOf = (dataDir: string): string => linkFileOf(dataDir, 'asked');
 
 const hasAsked = (dataDir: string, { secret }: Token): boolean =>
   existsSync(askedFileOf(dataDir)) && readFileSync(askedFileOf(dataDir), 'utf8') === hashOf(secret);

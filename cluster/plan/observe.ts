@@ -11,6 +11,7 @@ import { isRejoining } from '../members/damage.ts';
 import { everStarted, hasLog, lostReplicas } from '../members/lost-replicas.ts';
 import { replicaRoles, type ReplicaRole } from '../members/replica-roles.ts';
 import { dueCertificates } from '../state/pki/cluster-pki.ts';
+import { type Halt, haltsOf } from '../processes/fleet.ts';
 import { hasRouter } from '../processes/own-components.ts';
 import {
   buildOf,
@@ -37,6 +38,8 @@ export interface Observed {
   readonly unfinished: Work | undefined;
   /** the state of each component, including former nodes. Components without an entry are stopped */
   readonly processes: Readonly<Record<string, RunState>>;
+  /** the nodes of a fleet that a command has halted */
+  readonly halts?: Readonly<Record<string, Halt>>;
   /** components whose Kuorum version is so old that it records no build ID. They cannot handle a new replica count */
   readonly withoutBuildId: readonly string[];
   /** the running components that were started from a different installation of Kuorum */
@@ -75,6 +78,7 @@ export function observe(layout: Layout, existing: Layout | undefined): Observed 
     places: existing?.replicas.length ?? 0,
     unfinished: stored && unfinishedWork(layout),
     processes: Object.fromEntries(everyComponent(layout).map((name) => [name, stateOf(layout, name).state])),
+    halts: haltsOf(layout),
     outdated: running.filter((name) => buildOf(layout, name) !== ownBuild()),
     withoutBuildId: running.filter((name) => buildOf(layout, name) === undefined),
     oldSettings: running.map((name) => oldSettingsOf(layout, name)),

@@ -2,6 +2,7 @@ import t from 'tap';
 import { parseClusterConfig } from '../state/config/cluster-config.ts';
 import { plainName } from '../state/layout/component-names.ts';
 import { layoutOf } from '../state/layout/layout.ts';
+import { tableOf } from '../members/testing/fake-machines.ts';
 import type { Observed } from './observe.ts';
 import { plan } from './plan.ts';
 import { planUpgrade } from './plan-upgrade.ts';
@@ -224,6 +225,15 @@ const cases: Record<string, [observed: Partial<Observed>, steps: string[], wante
     ],
     { config: sized(3, 60) },
   ],
+  'a fleet with halted nodes': [
+    {
+      stored: sized(3, 60),
+      processes: run([...except('node-1'), 'nodes']),
+      halts: { 'node-2': 'killed', 'node-3': 'paused', 'node-4': 'stopped' },
+    },
+    [...unchanged, ...start(['node-2', 'node-4']), wait([...except('node-1'), 'nodes', 'node-3 (paused)']), ...inApi],
+    { config: sized(3, 60) },
+  ],
   'a restored cluster': [
     { hasStarted: false, isRestored: true },
     [...unchanged, ...start(all), wait(all), ...restoredInApi],
@@ -322,4 +332,10 @@ void t.test('plan names a removed replica, and counts the cluster as running wit
   t.match(plan({ config }, removed), { ranBefore: true, notes: [/`kuorum member add replica-3`$/] });
   t.strictSame(plan({ config: sized(1) }, removed).notes, []);
   t.end();
+});
+
+void t.test('plan restarts nothing on one of several machines that has no nodes', async (t) => {
+  const stored = { ...sized(3, 0), machines: { ...tableOf('AAA'), own: 'a' } };
+  const { steps } = plan({ config: stored }, { ...stopped, stored, processes: run(all), mayNeedRouter: true });
+  t.notOk(steps.some((step) => step.do === 'restart'));
 });

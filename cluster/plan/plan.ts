@@ -7,6 +7,7 @@ import { checkMajorityLeft } from '../members/lost-replicas.ts';
 import { quorumOf } from '../members/majority.ts';
 import { staysLearner, votersElsewhere } from '../members/replica-roles.ts';
 import { nodesText } from './objects/drain-nodes.ts';
+import type { Halt } from '../processes/fleet.ts';
 import type { RunState } from '../processes/processes.ts';
 import type { Membership, Observed } from './observe.ts';
 import { memberSteps, nodesToDrain, resizeOf } from './size-steps.ts';
@@ -45,9 +46,16 @@ const replicasThat = ({ replicas }: Layout, { members }: Observed, ...kinds: (Me
   replicas.map(({ name }) => name).filter((name) => kinds.includes(members[name]));
 const when = (condition: boolean, step: Step): Step[] => (condition ? [step] : []);
 
+/** Returns the halted nodes of a fleet that keeps running. A new fleet runs all nodes. */
+const haltedNodes = ({ fleet }: Layout, observed: Observed, ...halts: Halt[]): string[] =>
+  stateIn(observed, fleetName) === 'stopped'
+    ? []
+    : fleet.map(({ name }) => name).filter((name) => halts.some((halt) => observed.halts?.[name] === halt));
+
 /** Starts the stopped components. Replicas without data wait until the others are ready. Removed ones stay down. */
 function processSteps(layout: Layout, observed: Observed): Step[] {
   const isRouterDown = observed.needsRouter && stateIn(observed, routerName) !== 'running';
+  const paused = haltedNodes(layout, observed, 'paused').map((component) => ({ component, was: 'paused' as const }));
   const components = [...componentsOf(layout), ...(isRouterDown ? [routerName] : [])]
     .filter((component) => observed.members[component] === undefined)
     .map((component) => ({ component, was: stateIn(observed, component) }));
@@ -64,14 +72,14 @@ function processSteps(layout: Layout, observed: Observed): Step[] {
   const mayFindDamage =
     canHeal(layout) && observed.hasStarted && layout.replicas.some(({ name }) => starts.includes(name));
   return [
-    ...[...starts, ...changing].map((component): Step => ({
+    ...[...starts, ...changing, ...haltedNodes(layout, observed, 'killed', 'stopped')].map((component): Step => ({
       do: 'start',
       component,
       mayStartRouter: component === opener,
     })),
     ...replicasThat(layout, observed, 'lost').map((replica): Step => ({ do: 'skip-lost', replica })),
     ...when(layout.config.machines !== undefined, { do: 'meet-machines' }),
-    { do: 'wait', components },
+    { do: 'wait', components: [...components, ...paused] },
     ...when(known.length > 0 || mayFindDamage, { do: 'heal', known }),
   ];
 }
@@ -93,10 +101,11 @@ function surplusOf(layout: Layout, observed: Observed): string[] {
 
 /**
  * Returns the restarts that are needed when a cluster without nodes gets its first node. The replicas and the balancer
- * connect to the nodes' network only if nodes exist when they start.
+ * connect to the nodes' network only if nodes exist when they start, or if the cluster has several machines.
  */
 function restartsForFirstNode(observed: Observed): Step[] {
-  if (!observed.mayNeedRouter || observed.stored?.nodes.count !== 0) return [];
+  const { mayNeedRouter, stored } = observed;
+  if (!mayNeedRouter || stored?.nodes.count !== 0 || stored.machines !== undefined) return [];
   return runningIn(observed)
     .filter((name) => stateIn(observed, name) === 'running' && observed.members[name] === undefined)
     .map((component) => ({ do: 'restart', component, leads: false, allowsOutage: true }));
@@ -164,7 +173,10 @@ export function plan(wanted: Wanted, found: Observed): Plan {
     wanted,
     notes: [...notesOn(found, config, isServing ? [] : drained), ...removedNotes(layout, observed, resize.leaving)],
     stopped,
-    ranBefore: stored !== undefined && !componentsOf(layoutOf(stored)).some(isMissing),
+    ranBefore:
+      stored !== undefined &&
+      !componentsOf(layoutOf(stored)).some(isMissing) &&
+      haltedNodes(layout, observed, 'killed', 'stopped').length === 0,
     voters: [
       ...(staysLearner(layout) ? [] : replicasThat(layout, observed, undefined, 'lost')),
       ...votersElsewhere(layout),
@@ -190,7 +202,7 @@ export function plan(wanted: Wanted, found: Observed): Plan {
     ...processSteps(layout, observed),
     ...memberSteps(layout, observed, resize),
     { do: 'objects' },
-    ...when(!facts.isNew || config.nodes.groups.length > 0, { do: 'nodes' }),
+    ...when(!facts.isNew || config.nodes.groups.length > 0, { do: 'nodes', countBefore: stored?.nodes.count ?? 0 }),
     ...when(isRestored, { do: 'copy-volumes', mayBeEmpty: snapshot !== undefined }),
     ...when(!facts.isNew, { do: 'note-volumes' }),
   ];

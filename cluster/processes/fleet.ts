@@ -1,3 +1,4 @@
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { maybeReadJson } from '../../base/files/read-json.ts';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
@@ -23,6 +24,11 @@ export function haltsOf(layout: Pick<Layout, 'runDir'>): Halts {
 export function setHalt(layout: Pick<Layout, 'runDir'>, node: string, halt: Halt | undefined): void {
   const { [node]: _, ...others } = haltsOf(layout);
   writeWholeSync(haltsFile(layout), JSON.stringify({ ...others, ...(halt !== undefined && { [node]: halt }) }));
+}
+
+/** Forgets the halts once the fleet's process has ended, because a new fleet runs all nodes. */
+export function maybeForgetHalts(layout: Layout): void {
+  if (stateOf(layout, fleetName).state === 'stopped') rmSync(haltsFile(layout), { force: true });
 }
 
 export function fleetNodeState(layout: Layout): (node: string) => RunState {

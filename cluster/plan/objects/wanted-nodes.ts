@@ -68,8 +68,11 @@ export async function removeNodes(client: KubeClient, names: readonly string[]):
   }
 }
 
-/** Deletes the Node objects of nodes that are no longer configured, and gives the others their labels and taints. */
-export async function ensureWantedNodes(client: KubeClient, config: ClusterConfig): Promise<void> {
+/**
+ * Deletes the Node objects of nodes that are no longer configured, and gives the others their labels and taints.
+ * Returns the names of the deleted ones.
+ */
+export async function ensureWantedNodes(client: KubeClient, config: ClusterConfig): Promise<string[]> {
   const resource = client.resource(nodes);
   const { items } = await resource.list();
   const own = config.machines && ownMachine(config.machines);
@@ -77,14 +80,11 @@ export async function ensureWantedNodes(client: KubeClient, config: ClusterConfi
   const isOwn = ({ metadata }: Node): boolean => own?.nodes.some((n) => metadata?.name === `node-${n}`) === true;
   const plan = (all: Node[]): NodeStep[] =>
     own ? planNodes({ ...config.nodes, count: Infinity }, all.filter(isOwn)) : planNodes(config.nodes, all);
-  await removeNodes(
-    client,
-    plan(items)
-      .filter((step) => step.do === 'remove')
-      .map(({ name }) => name),
-  );
+  const surplus = plan(items).flatMap((step) => (step.do === 'remove' ? step.name : []));
+  await removeNodes(client, surplus);
   const update = async (node: Node): Promise<void> => {
     for (const step of plan([node])) if (step.do === 'patch') await resource.patch(step.name, 'merge', step.patch);
   };
   for (const node of items) await ifFound(retryOnConflict(resource, node, update));
+  return surplus;
 }

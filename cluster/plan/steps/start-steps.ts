@@ -9,7 +9,7 @@ import { renewKubeconfigs } from '../../state/kubeconfig/merged-contexts.ts';
 import { plainName } from '../../state/layout/component-names.ts';
 import { replicaNamed } from '../../state/layout/layout.ts';
 import { keepSchedulerFile } from '../../state/layout/scheduler-configuration.ts';
-import { findState, loadState, saveState } from '../../state/layout/state.ts';
+import { findState, isRestored, loadState, saveState } from '../../state/layout/state.ts';
 import { everStarted, lossText } from '../../members/lost-replicas.ts';
 import { storeWarnings } from '../start/store-warnings.ts';
 import { removeFence } from '../../members/recovery-fence.ts';
@@ -21,7 +21,7 @@ import { ensureWantedNodes } from '../objects/wanted-nodes.ts';
 import { checkAuthorities } from '../../state/pki/authorities.ts';
 import { ensurePki } from '../../state/pki/cluster-pki.ts';
 import { endClients } from '../../processes/component-signals.ts';
-import { haltsOf } from '../../processes/fleet.ts';
+import { haltsOf, isInFleet, maybeForgetHalts, setHalt } from '../../processes/fleet.ts';
 import { type RunState, noteOldSettings } from '../../processes/processes.ts';
 import { endUnusedNamespaces, stopComponents } from '../../processes/stop-components.ts';
 import { type Origin, noteOrigin } from '../../state/project/origin.ts';
@@ -76,6 +76,7 @@ export const save: StepKind<{ changed: readonly string[] | undefined; origin: Or
     keepSchedulerFile(layout);
     if (origin !== undefined) noteOrigin(layout.dataDir, origin);
     removeLeftoverCgroups();
+    maybeForgetHalts(layout);
     await endUnusedNamespaces(layout); // the next node to start recreates the namespaces with the new settings
   },
 };
@@ -108,7 +109,10 @@ export const kubeconfig: StepKind = {
 export const start: StepKind<{ component: string; mayStartRouter?: boolean }> = {
   text: ({ component, mayStartRouter }) =>
     `start ${plainName(component)}${mayStartRouter ? ', and the router if the node runs real containers' : ''}`,
-  perform: ({ component }, { layout, starts }) => starts.set(component, startNow(layout, component)),
+  perform: ({ component }, { layout, starts }) =>
+    isInFleet(layout, component)
+      ? setHalt(layout, component, undefined)
+      : starts.set(component, startNow(layout, component)),
 };
 
 export const restart: StepKind<{ component: string; leads: boolean; allowsOutage: boolean }> = {
@@ -158,10 +162,21 @@ export const objects: StepKind = {
   },
 };
 
-export const nodes: StepKind = {
+/** `countBefore` is the number of nodes before the plan. Nodes beyond it can only come from a restored backup. */
+export const nodes: StepKind<{ countBefore: number }> = {
   text: () => 'make the Node objects match nodes.count and nodes.groups',
-  perform: (_, { layout, client, say }) =>
-    unlessRefused('update the Node objects', () => ensureWantedNodes(client(), layout.config), say),
+  perform({ countBefore }, { layout, client, say }) {
+    const update = async (): Promise<void> => {
+      const removed = await ensureWantedNodes(client(), layout.config);
+      const highest = Math.max(0, ...removed.map((name) => Number(name.slice('node-'.length))));
+      if (highest <= countBefore || !isRestored(layout.dataDir)) return;
+      say(
+        `Warning: deleted ${list(removed)} of the backup with all pods, because nodes.count is ${layout.config.nodes.count}. ` +
+          `To keep them, restore the backup again and run \`kuorum up --nodes ${highest}\``,
+      );
+    };
+    return unlessRefused('update the Node objects', update, say);
+  },
 };
 
 /** `mayBeEmpty` is for a test's snapshot file, whose volumes were deleted with its temporary cluster. */

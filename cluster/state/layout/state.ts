@@ -16,6 +16,7 @@ import {
 import type { Machines } from '../config/machine-table.ts';
 import { maybeReadJson } from '../../../base/files/read-json.ts';
 import { takenNames } from '../folders/cluster-names.ts';
+import { hasUnfinishedJoin } from './unfinished-join.ts';
 import { namesIn } from '../folders/folder-content.ts';
 import { resolveDataDir } from '../folders/linked-folder.ts';
 import { suggestFolder } from '../folders/refuse-folder.ts';
@@ -200,15 +201,17 @@ export function latestLayout(first: Layout): () => Layout {
   };
 }
 
-/** Loads the state, or the defaults if the file is damaged, so that a damaged cluster can still be deleted. */
+/** Loads the state, or the defaults if it is damaged or a join has not saved it, so that `reset` still works. */
 export function loadStateOrDefaults(dataDir: string): Layout {
+  const defaults = (): Layout => layoutOf({ ...parseClusterConfig('', dataDir), dataDir });
+  if (hasUnfinishedJoin(dataDir)) return defaults();
   try {
     return loadState(dataDir);
   } catch (error) {
     if (!(error instanceof DamagedStateError)) throw error;
     const isJson = maybeReadJson(join(dataDir, 'cluster.json')) !== undefined; // then its format has shown that it is ours
     if (!isJson && takenNames(dataDir).length > 0) throw foreignState(dataDir);
-    return layoutOf({ ...parseClusterConfig('', dataDir), dataDir });
+    return defaults();
   }
 }
 
