@@ -17,7 +17,7 @@ import { withTemporaryFolder } from '../../base/files/with-temporary-folder.ts';
 import { valueAt } from '../state/config/config-values.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { linkName, saveTable } from '../state/config/machine-table.ts';
-import { askedFileOf } from '../state/layout/unfinished-join.ts';
+import { askedFileOf, hasUnfinishedJoin } from '../state/layout/unfinished-join.ts';
 import { layoutOf, type Layout } from '../state/layout/layout.ts';
 import { saveState } from '../state/layout/state.ts';
 import { hostsOf, interfaceHosts, writeAddressFile, type Listening } from '../link/addresses.ts';
@@ -181,6 +181,8 @@ export async function joinCluster(options: JoinOptions, say: ReportProgress): Pr
   // an interrupted join with another token has left a key. The cluster may have removed that key, so start afresh
   if (existsSync(asked) && !wasAsked)
     for (const path of [layout.pkiDir, folder]) rmSync(path, { recursive: true, force: true });
+  // the keys may be incomplete, and the inviting machine sends them again
+  if (hasUnfinishedJoin(dataDir)) rmSync(layout.pkiDir, { recursive: true });
   try {
     const identity = await ensureIdentity(folder);
     return await enter(identity, options, say);
