@@ -4,7 +4,7 @@ import { createKubeClient } from '../../../client/kube-client.ts';
 import { apiVersionOf, secrets } from '../../../client/resources.ts';
 import { FakeApiServer } from '../../../client/testing/fake-api-server.ts';
 import { FakeStatus } from '../../../client/testing/fake-store.ts';
-import type { ResourceRef } from '../../../client/types.ts';
+import type { KubeObject, ResourceRef } from '../../../client/types.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { startControllerManager } from '../controller-manager.ts';
 import { log } from '../testing/cluster.ts';
@@ -17,11 +17,12 @@ const definitions = {
   kind: 'CustomResourceDefinition',
   namespaced: false,
 };
+const apiServices = { ...definitions, group: 'apiregistration.k8s.io', resource: 'apiservices', kind: 'APIService' };
 const path = '/apis/example.com/v1/widgets';
 
 /** Starts a garbage collector. The Secret `top` owns a widget, which owns the Secret `leaf`. */
 async function widgetCluster(test: Test, discoveryPeriodMs = 50) {
-  const served: ResourceRef[] = [secrets, definitions, widgets];
+  const served: ResourceRef[] = [secrets, definitions, apiServices, widgets];
   const server = new FakeApiServer(served);
   const { store } = server;
   const create = (ref: ResourceRef, name: string, ...ownerReferences: OwnerReference[]): OwnerReference => {
@@ -50,7 +51,7 @@ async function widgetCluster(test: Test, discoveryPeriodMs = 50) {
 void t.test('an object that is deleted while its kind changes its version does not block its owner', async (t) => {
   const { served, server, store, deleted } = await widgetCluster(t);
   // the fake server has no objects in the new version
-  served[2] = { ...widgets, version: 'v2' };
+  served[3] = { ...widgets, version: 'v2' };
   await eventually('the old watch ends', () => !server.isWatched(path));
   store.delete(secrets, 'default', 'top', { propagationPolicy: 'Foreground' });
   await t.resolves(deleted('top'));
@@ -105,4 +106,27 @@ void t.test('a foreground deletion waits for a dependent whose definition is new
   store.delete(secrets, 'default', 'owner', { propagationPolicy: 'Foreground' });
   await deleted('owner');
   t.equal(store.find(gadgets, 'default', 'gadget'), undefined);
+});
+
+void t.test('orphaning waits for the dependents in an extension API that is down', async (t) => {
+  const { served, server, store, deleted } = await widgetCluster(t);
+  const spec = { service: { name: 'api' } };
+  store.create(apiServices, '', { metadata: { name: 'v1.example.com' }, spec } as KubeObject);
+  // the deletion of this widget shows that the collector has listed the widgets
+  const lost = { apiVersion: 'v1', kind: 'Secret', name: 'none', uid: 'none' };
+  store.create(widgets, 'default', { metadata: { name: 'lost', ownerReferences: [lost] } });
+  await eventually('the widgets are listed', () => !store.find(widgets, 'default', 'lost'));
+  let refusals = 0;
+  served.pop();
+  server.intercept = (_, asked) =>
+    asked === `${path.replace('widgets', 'namespaces/default/widgets')}/widget` && ++refusals
+      ? new FakeStatus(503, 'ServiceUnavailable', 'down')
+      : undefined;
+  store.delete(secrets, 'default', 'top', { propagationPolicy: 'Orphan' });
+  await eventually('a try fails', () => refusals > 0 || !store.find(secrets, 'default', 'top'));
+  t.ok(store.find(secrets, 'default', 'top'), 'the owner stays');
+  served.push(widgets);
+  server.intercept = () => undefined;
+  await deleted('top');
+  t.notOk(store.get(widgets, 'default', 'widget').metadata?.ownerReferences?.length);
 });

@@ -1,6 +1,7 @@
 import { parseGroupVersion } from '../../../api/schema/schema.ts';
+import type { APIService } from '../../../api/types/apiregistration-v1.ts';
 import type { Log } from '../../../base/log.ts';
-import { messageOf } from '../../../client/api-errors.ts';
+import { isDeclined, messageOf } from '../../../client/api-errors.ts';
 import { discoverResources, resourceId, type DiscoveredResource } from '../../../client/discovery.ts';
 import { ResourceInformer } from '../../../client/informer.ts';
 import { apiVersionOf } from '../../../client/resources.ts';
@@ -72,11 +73,13 @@ export class Monitors {
   /** Discovers the server's resources, and starts and stops monitors accordingly. */
   async refresh(signal: AbortSignal): Promise<void> {
     const { resources, failures } = await discoverResources(this.#client, signal);
+    const unavailable = await this.#unavailableApis(resources, signal);
     signal.throwIfAborted();
     const found = new Map<string, DiscoveredResource>();
     if (failures.length > 0) this.#log.debug({ failures }, 'could not discover some API groups');
     // The resources of a group version that did not answer may still exist.
-    const mayExist = (ref: ResourceRef): boolean => failures.some((each) => each.groupVersion === apiVersionOf(ref));
+    const mayExist = (ref: ResourceRef): boolean =>
+      unavailable.has(apiVersionOf(ref)) || failures.some((each) => each.groupVersion === apiVersionOf(ref));
     // Drop the other entries, because a 404 from a version that is no longer served would look like a missing owner.
     this.#refs = new Map([...this.#refs].filter(([, ref]) => mayExist(ref)));
     for (const resource of resources) {
@@ -95,6 +98,21 @@ export class Monitors {
     }
     for (const [id, resource] of found) if (!ignored.has(id) && !this.#monitors.has(id)) this.#start(id, resource);
     await Promise.all(stopping);
+  }
+
+  /** Returns the watched group versions that discovery omits only because their extension API server is down. */
+  async #unavailableApis(discovered: readonly ResourceRef[], signal: AbortSignal): Promise<Set<string>> {
+    const watched = [...this.#monitors.values()].filter(({ isSynced }) => isSynced).map(({ informer }) => informer.ref);
+    const omitted = new Set(watched.map(apiVersionOf)).difference(new Set(discovered.map(apiVersionOf)));
+    for (const groupVersion of omitted) {
+      const { group, version } = parseGroupVersion(groupVersion);
+      const path = `/apis/apiregistration.k8s.io/v1/apiservices/${version}.${group}`;
+      const found = await this.#client.request<APIService>('GET', path, undefined, signal).catch((error: unknown) => {
+        if (!isDeclined(error)) throw error;
+      });
+      if (found?.spec?.service === undefined) omitted.delete(groupVersion);
+    }
+    return omitted;
   }
 
   async stop(): Promise<void> {
