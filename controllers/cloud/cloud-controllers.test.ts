@@ -10,6 +10,7 @@ import { createKubeClient } from '../../client/kube-client.ts';
 import { events, nodes, services } from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { FakeApiServer } from '../../client/testing/fake-api-server.ts';
+import { FakeStatus } from '../../client/testing/fake-store.ts';
 import { startControllerManager } from '../manager/controller-manager.ts';
 import type { CloudSettings } from './cloud-settings.ts';
 import { startCloud } from './cloud-controllers.ts';
@@ -56,7 +57,7 @@ async function startCluster(t: Test, provider: ProviderFactory, more: Partial<Cl
   const { store } = server;
   const reasons = (): (string | undefined)[] =>
     store.list(events, 'default').map((event) => (event as { reason?: string }).reason);
-  return { store, client, reasons, manager, factories };
+  return { server, store, client, reasons, manager, factories };
 }
 
 const condition = (status: string) => ({ conditions: [{ type: 'Ready', status }] });
@@ -330,4 +331,35 @@ void t.test('the routes of former nodes are deleted even if the cluster has no n
   const routes = { list: async () => left, create: async () => {}, delete: async () => void (left = []) };
   await startCluster(t, () => ({ name: 'test', routes }));
   await t.resolves(eventually('the route is deleted', () => left.length === 0));
+});
+
+void t.test('a load balancer gets new nodes while the provider refuses its new settings', async (t) => {
+  const updates: string[] = [];
+  const loadBalancers = {
+    get: async () => undefined,
+    ensure: async ({ spec }: Service) =>
+      spec?.ports?.[0]?.port === 80 ? { ingress: [{ ip: '192.0.2.1' }] } : Promise.reject(new Error('a bad port')),
+    update: async ({ spec }: Service, given: readonly Node[]) =>
+      void updates.push(`${spec?.ports?.[0]?.port}: ${given.length}`),
+    delete: async () => {},
+  };
+  const { store, reasons } = await startCluster(t, () => ({ name: 'test', loadBalancers }));
+  const spec = { type: 'LoadBalancer', ports: [{ port: 80 }] };
+  store.create(services, 'default', { metadata: { name: 'a' }, spec } as Service);
+  await eventually('the load balancer exists', () => reasons().includes('EnsuredLoadBalancer'));
+  store.patch(services, 'default', 'a', { spec: { ports: [{ port: 81 }] } }, '');
+  await eventually('the edit is refused', () => reasons().includes('SyncLoadBalancerFailed'));
+  store.create(nodes, '', { ...node1, status: condition('True') } as Node);
+  await eventually('an update', () => updates.length > 0);
+  t.strictSame(updates, ['80: 1']);
+});
+
+void t.test('a node whose status cannot be written does not keep others from their network condition', async (t) => {
+  const routes = { list: async () => [], create: async () => {}, delete: async () => {} };
+  const { server, store } = await startCluster(t, () => ({ name: 'test', routes }));
+  server.intercept = (_, path) => (path.endsWith('/a/status') ? new FakeStatus(403, 'Forbidden', 'no') : undefined);
+  for (const [i, name] of ['a', 'b'].entries())
+    store.create(nodes, '', { metadata: { name }, spec: { podCIDRs: [`10.244.${i}.0/24`] } } as Node);
+  const isReported = () => conditionOf(store.get(nodes, '', 'b') as Node, 'NetworkUnavailable')?.status === 'False';
+  await t.resolves(eventually('b has its condition', isReported));
 });

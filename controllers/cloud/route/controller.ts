@@ -1,6 +1,6 @@
 import { BlockList, isIPv6 } from 'node:net';
 import { rfc3339 } from '../../../base/clock.ts';
-import { messageOf } from '../../../client/api-errors.ts';
+import { ifFound, messageOf } from '../../../client/api-errors.ts';
 import { nodes } from '../../../client/resources.ts';
 import type { Controller, ControllerContext } from '../../manager/controller-context.ts';
 import { keyReconciler } from '../../manager/key-reconciler.ts';
@@ -58,11 +58,15 @@ export function nodeRouteController(
       const left = await change(plan.delete, (route) => routes.delete(route));
       const missing = await change(plan.create, (route) => routes.create(route));
       const now = rfc3339(context.clock.nowMs());
+      let statusError: unknown;
       for (const node of known) {
         const name = node.metadata?.name ?? '';
         const condition = networkCondition(node, !missing.some((route) => route.node === name), now);
-        if (condition) await client.patch(name, 'strategic', { status: { conditions: [condition] } }, '', 'status');
+        if (!condition) continue;
+        const patch = client.patch(name, 'strategic', { status: { conditions: [condition] } }, '', 'status');
+        await ifFound(patch).catch((error: unknown) => (statusError ??= error)); // the other nodes must not wait
       }
+      if (statusError !== undefined) throw statusError;
       if (left.length + missing.length > 0)
         throw new Error(`${left.length + missing.length} routes could not be changed`);
       return routePeriodMs === undefined ? undefined : { requeueAfterMs: routePeriodMs };

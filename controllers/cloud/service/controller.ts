@@ -52,6 +52,8 @@ export function serviceController(context: ControllerContext, provider: LoadBala
 interface KnownBalancer {
   service: Service;
   nodes?: string;
+  /** the last settings that the provider accepted. They keep getting the nodes while it refuses newer ones */
+  accepted?: { readonly service: Service; readonly nodes: string };
 }
 
 class ServiceBalancers {
@@ -97,7 +99,8 @@ class ServiceBalancers {
     return keys.flatMap((key) => {
       const known = this.#known.get(key);
       const service = getByKey(this.#services, key);
-      return service && known?.nodes !== undefined && nodeSetText(nodesFor(service, all)) !== known.nodes ? key : [];
+      const applied = known?.nodes ?? known?.accepted?.nodes;
+      return service && applied !== undefined && nodeSetText(nodesFor(service, all)) !== applied ? key : [];
     });
   }
 
@@ -124,7 +127,7 @@ class ServiceBalancers {
       if (known.nodes === nodeSet) return;
       delete known.nodes; // a failed update may have taken effect, so its retry must call `ensure`
       await this.#balancers.update(service, current);
-      Object.assign(known, { service, nodes: nodeSet });
+      Object.assign(known, { service, nodes: nodeSet, accepted: { service, nodes: nodeSet } });
       this.#recordEvent(service, 'Normal', 'UpdatedLoadBalancer', 'Updated load balancer with new hosts');
       return;
     }
@@ -134,9 +137,16 @@ class ServiceBalancers {
       const stillExists = await this.#changeFinalizers(service, { finalizers: [balancerFinalizer] });
       if (!stillExists) return;
     }
-    const entry: KnownBalancer = { service };
+    const entry: KnownBalancer = { service, accepted: known?.accepted };
     this.#known.set(key, entry);
-    const status = await this.#balancers.ensure(service, current);
+    const status = await this.#balancers.ensure(service, current).catch(async (error: unknown) => {
+      const { accepted } = entry;
+      if (accepted === undefined || accepted.nodes === nodeSet) throw error;
+      await this.#balancers.update(accepted.service, current);
+      entry.accepted = { ...accepted, nodes: nodeSet };
+      throw error;
+    });
+    entry.accepted = { service, nodes: nodeSet };
     const isChanged = await this.#writeStatus(service, status);
     entry.nodes = nodeSet;
     if (isNew || isChanged) this.#recordEvent(service, 'Normal', 'EnsuredLoadBalancer', 'Ensured load balancer');
