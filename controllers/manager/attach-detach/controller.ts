@@ -1,3 +1,4 @@
+import pLimit from 'p-limit';
 import { isControlledBy } from '../../../api/meta/kube-object.ts';
 import { allContainerStatuses } from '../../../api/pods/containers.ts';
 import { isPodFinished } from '../../../api/pods/pod-phase.ts';
@@ -98,6 +99,9 @@ function mayDetach(attachment: VolumeAttachment, node: Node | undefined, leftMs:
   if (!node || mountedNameOf(attachment, node) === undefined) return true;
   return hasTaint(node, outOfServiceTaint) || (leftMs <= 0 && !isReady(node));
 }
+
+/** Attachments are written concurrently, so that a slow webhook does not delay each by all those before it. */
+const limit = pLimit(50);
 
 /**
  * Checks the node on the server first: the cache may not show yet that the node uses the volume, and our write of
@@ -251,7 +255,7 @@ export function attachDetachController(context: ControllerContext): Controller {
       // Write the status first, so that no kubelet mounts a volume that is being detached.
       for (const node of hosts.list())
         await reportAttached(client, node, (attached.get(keyOf(node)) ?? []).map(uniqueNameOf)).catch(note);
-      for (const each of due) await detach(client, each, uniqueNameOf(each), isDue).catch(note);
+      await limit.map(due, (each) => detach(client, each, uniqueNameOf(each), isDue).catch(note));
       // An unmanaged node gets no new attachments, but keeps those that its pods use.
       const missing = [...wanted.values()].filter(
         (each) => !attachments.get(keyOf(each)) && isManaged(hosts.get(each.spec.nodeName)),
@@ -259,10 +263,9 @@ export function attachDetachController(context: ControllerContext): Controller {
       const existing = await withUnseen(resource, attachments, unseen);
       const holders = holdersOf(missing, existing, volumeNamed, uniqueNameOf);
       recordEvents({ wanted, holders, attachmentNamed: (name) => attachments.get(name) });
-      for (const { metadata, spec } of missing.filter((each) => !holders.has(keyOf(each)))) {
-        unseen.add(metadata?.name ?? '');
-        await resource.create({ metadata, spec }).catch(note);
-      }
+      const free = missing.filter((each) => !holders.has(keyOf(each)));
+      for (const each of free) unseen.add(keyOf(each));
+      await limit.map(free, ({ metadata, spec }) => resource.create({ metadata, spec }).catch(note));
       if (errors.length > 0) throw errors[0];
     },
   });

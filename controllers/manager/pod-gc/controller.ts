@@ -1,3 +1,4 @@
+import pLimit from 'p-limit';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { rfc3339 } from '../../../base/clock.ts';
 import { ifFound, messageOf } from '../../../client/api-errors.ts';
@@ -8,6 +9,8 @@ import { disruptPod, type Disruption } from '../disruption.ts';
 import { periodicController } from '../periodic.ts';
 import { planPodGc } from './plan.ts';
 
+/** Deletions run concurrently, because each may wait for a webhook that ran on the lost node. */
+const deletionsMax = 50;
 const forced: Disruption = { fail: true, gracePeriodSeconds: 0 };
 const orphaned: Disruption = { ...forced, reason: 'DeletionByPodGC', message: 'PodGC: node no longer exists' };
 
@@ -45,12 +48,9 @@ export function podGcController(context: ControllerContext): Controller {
     });
     for (const node of missingSinceMs.keys()) if (!plan.missingNodes.has(node)) missingSinceMs.delete(node);
     for (const node of plan.missingNodes) if (!missingSinceMs.has(node)) missingSinceMs.set(node, nowMs);
-    const gone = new Map<string, boolean>();
-    for (const pod of plan.orphaned) {
-      const node = pod.spec?.nodeName ?? '';
-      if (!gone.has(node)) gone.set(node, await isGone(node));
-      if (gone.get(node)) await remove(pod, orphaned);
-    }
-    for (const pod of [...plan.abandoned, ...plan.excess]) await remove(pod, forced);
+    const limit = pLimit(deletionsMax);
+    for (const [node, own] of Map.groupBy(plan.orphaned, ({ spec }) => spec?.nodeName ?? ''))
+      if (await isGone(node)) await limit.map(own, (pod) => remove(pod, orphaned));
+    await limit.map([...plan.abandoned, ...plan.excess], (pod) => remove(pod, forced));
   });
 }
