@@ -107,3 +107,10 @@ void t.test('keptFromFlags hides the passwords of URLs', (t) => {
   ]);
   t.end();
 });
+
+void t.test('withEdits: deleting a key that a join has ignored keeps the value of the cluster', async (t) => {
+  const machines = { id: '', version: 1, machines: [], removed: [], own: '' };
+  const existing = { ...described('timeouts: {lease: 7s}').config, machines };
+  const leaseAfter = (before: string) => withEdits(existing, described(before).given, described('')).timeouts.lease;
+  t.strictSame([leaseAfter('timeouts: {lease: 9s}'), leaseAfter('timeouts: {lease: 7s}')], [7000, 5000]);
+});

@@ -25,7 +25,10 @@ const choiceOf: Readonly<Record<string, keyof Choices>> = {
  */
 export function withEdits(existing: ClusterConfig, before: KeyValues | undefined, now: Description): ClusterConfig {
   const known = before ?? Object.fromEntries(Object.entries(now.given).filter(([key]) => key in choiceOf));
-  return withValues(existing, valuesOf(now.config, changedKeys(known, now.given)));
+  // `join` ignores the keys that the cluster sets, so deleting such a key must not reset the cluster's value
+  const ignored = existing.machines ? changedKeys(valuesOf(existing, Object.keys(known)), known) : [];
+  const edited = changedKeys(known, now.given).filter((key) => key in now.given || !ignored.includes(key));
+  return withValues(existing, valuesOf(now.config, edited));
 }
 
 /**
