@@ -62,7 +62,7 @@ export function greeting(layout: Layout, ms: number, isBalancerNew: boolean): st
   const awaited = awaitedMachines(layout);
   if (awaited.length > 0)
     return pc.yellow(
-      `Started, but ${awaitedText(awaited)}. The cluster becomes ready by itself when those machines are back. If their addresses have changed, run \`kuorum machine find ADDRESS\``,
+      `Started, but ${awaitedText(awaited)}. The cluster becomes ready by itself when those machines are back. If their addresses have changed, run \`kuorum machine find ADDRESS\`. If they have removed this machine, run \`kuorum reset\``,
     );
   // without KUBECONFIG, a command does not find a cluster in a named folder
   const at = layout.kubeconfig.includes(delimiter) ? ` --data-dir ${shellQuote(layout.dataDir)}` : '';

@@ -207,7 +207,7 @@ export async function up(options: UpOptions): Promise<void> {
   const { cluster, interrupted, ranBefore, isBalancerNew, faults } = running;
   // Ctrl-C is the normal end in the foreground, but with --detach, exit code 0 must mean that the cluster is ready
   if (faults === undefined) process.exit(options.detach === true ? 130 : 0);
-  const { layout } = cluster;
+  const { layout } = current(cluster); // finishing a recovery changes the table of machines
   print(greeting(layout, systemClock.monotonicMs() - began, isBalancerNew));
   const hint = await switchHint(layout);
   if (hint !== undefined) print(`${hint}\n`);

@@ -21,6 +21,7 @@ import {
   repairOf,
 } from './lost-replicas.ts';
 import { restoredDirOf, swapInRestoredStores } from './changes/restored-stores.ts';
+import { layoutOn } from './testing/fake-machines.ts';
 import { setReplicaRole, votersOf } from './replica-roles.ts';
 
 function newCluster(t: Test, replicas = 3): Layout {
@@ -182,4 +183,9 @@ void t.test('replicas with foreign data can be replaced only if they are a minor
     writeFileSync(logFileOf(layout, name), 'kuorum: the member has been permanently removed from the cluster\n');
     t.equal(damageOf(layout, 'replica-1')?.repair, repair);
   }
+});
+
+void t.test('if all voters have lost their data, the advice names the machine with a learner', async (t) => {
+  const voters = ['replica-1', 'replica-2', 'replica-3'];
+  t.throws(() => checkMajorityLeft(layoutOn('a', 'AAA b'), voters, voters), /the copy on b .* FILE --data-dir NEW/);
 });

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { isMissing } from '../../base/files/is-missing.ts';
 import { UserError } from '../../base/user-error.ts';
 import { hasOwnStore } from '../state/config/external-store.ts';
+import { otherMachines } from '../state/config/machine-table.ts';
 import type { Layout, ReplicaPlace } from '../state/layout/layout.ts';
 import { notedDamageOf, stateOf, stopReasonOf } from '../processes/processes.ts';
 import { isRestored, startedReplicas, updateState } from '../state/layout/state.ts';
@@ -64,15 +65,23 @@ const costsMajority = (broken: readonly string[], voters: readonly string[]): bo
   broken.length > 0 && broken.length >= voters.length / 2;
 
 /** Undefined while a majority is intact. `kuorum recover` needs at least one intact voter. */
-function recoveryAdvice(broken: readonly string[], voters: readonly string[]): string | undefined {
+function recoveryAdvice({ config }: Layout, broken: readonly string[], voters: readonly string[]): string | undefined {
   if (!costsMajority(broken, voters)) return undefined;
   const recover = broken.length < voters.length ? 'recover from the surviving replicas (`kuorum recover`), ' : '';
-  return `Bring the data back, ${recover}restore a backup (\`kuorum restore FILE\`), or delete the cluster (\`kuorum reset\`)`;
+  const learner = otherMachines(config.machines).find(({ isLearner }) => isLearner)?.name;
+  const copy =
+    learner && recover === ''
+      ? `continue with the copy on ${learner} (\`kuorum down\` and \`kuorum recover\` there), `
+      : '';
+  const restore = config.machines
+    ? 'into a new cluster (`kuorum restore FILE --data-dir NEW`)'
+    : '(`kuorum restore FILE`)';
+  return `Bring the data back, ${recover}${copy}restore a backup ${restore}, or delete the cluster (\`kuorum reset\`)`;
 }
 
 /** Throws if the remaining replicas are not a majority. */
 export function checkMajorityLeft(layout: Layout, lost: readonly string[], voters: readonly string[]): void {
-  const advice = recoveryAdvice(lost, voters);
+  const advice = recoveryAdvice(layout, lost, voters);
   if (advice === undefined) return;
   // `voters` comes from the table of machines. After an interrupted removal of a machine, the table lists one member
   // too many, so the other machines may still have a majority
@@ -101,7 +110,7 @@ export function damagesOf(layout: Layout): Record<string, string> {
 
 export function lossText(layout: Layout, { name, dir }: ReplicaPlace): string {
   const replace = `Bring the data back, or replace the member with \`kuorum replace ${name}\``;
-  const advice = recoveryAdvice(Object.keys(damagesOf(layout)), votersOf(layout)) ?? replace;
+  const advice = recoveryAdvice(layout, Object.keys(damagesOf(layout)), votersOf(layout)) ?? replace;
   return `${name} was not started, because it has lost its data (expected in ${dir}). ${advice}`;
 }
 
@@ -137,7 +146,7 @@ export function damageOf(layout: Layout, replica: string): { cause: string; repa
  */
 export function checkDamage(layout: Layout, startError?: unknown): void {
   const damages = damagesOf(layout);
-  const advice = recoveryAdvice(Object.keys(damages), votersOf(layout));
+  const advice = recoveryAdvice(layout, Object.keys(damages), votersOf(layout));
   if (advice === undefined) return;
   if (votersOf(layout).length === 1 && startError instanceof Error)
     throw new UserError(`${startError.message}\nIt is the only replica, so it cannot be replaced. ${advice}`);
