@@ -16,6 +16,7 @@ import type { ReportProgress } from './members/set-aside.ts';
 import { clockWarning } from './state/pki/cluster-pki.ts';
 import { killComponent, pauseComponent, resumeComponent } from './processes/component-signals.ts';
 import { refuseUnfinishedJoin } from './state/layout/unfinished-join.ts';
+import { tableOfLeftData } from './plan/leftover-data.ts';
 import { isInFleet, maybeForgetHalts, setHalt, type Halt } from './processes/fleet.ts';
 import { checkRunFiles, everyComponent, linesOfLastRun, stateOf, type ComponentState } from './processes/processes.ts';
 import { startComponent } from './processes/real-nodes.ts';
@@ -63,7 +64,7 @@ export class Cluster {
     const existing = findState(wanted.config.dataDir);
     if (existing) refuseSingleProcess(existing);
     else refuseUnfinishedJoin(wanted.config.dataDir);
-    const machines = existing?.config.machines;
+    const machines = existing ? existing.config.machines : tableOfLeftData(wanted.config);
     if (machines !== undefined) wanted = { ...wanted, config: { ...wanted.config, machines } };
     const layout = layoutDuring(wanted.config, existing?.replicas.length);
     await checkConfig(layout, existing, say);

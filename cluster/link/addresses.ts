@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { outsideAddresses } from '../balancer/sockets/outside-addresses.ts';
-import { readLinkFile } from '../state/config/machine-table.ts';
+import { linkPortOffset, readLinkFile } from '../state/config/machine-table.ts';
 import type { Place } from './port.ts';
 import { hostsMax, isCount, isHost, isKey, isPort, list, machinesMax, object } from './shapes.ts';
 
@@ -56,6 +56,13 @@ export function mergeAddresses(
 }
 
 export const readAddressFile = (path: string): AddressFile | undefined => readLinkFile<AddressFile>(path);
+
+/** Replaces a lost file. The machines then find each other again, unless this one had another port. */
+export const emptyAddressFile = (apiPort: number): AddressFile => ({
+  port: apiPort + linkPortOffset,
+  named: [],
+  addresses: [],
+});
 
 export const writeAddressFile = (path: string, content: AddressFile): void =>
   writeWholeSync(path, `${JSON.stringify(content, null, 2)}\n`);

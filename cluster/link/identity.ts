@@ -1,10 +1,12 @@
 import { X509Certificate, createHash, randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import { isMissing } from '../../base/files/is-missing.ts';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
 import type { KeyPair } from '../../base/crypto/key-pair.ts';
+import { UserError } from '../../base/user-error.ts';
+import { rejoinAdvice, tableFileOf } from '../state/config/machine-table.ts';
 
 /**
  * A machine's key pair. `key` is the hash of the public key, and identifies the machine. The certificate serves only to
@@ -33,12 +35,15 @@ export function keyOfRemote(socket: TLSSocket): string {
   }
 }
 
-/** Reads the machine's key from this folder, or creates it there. */
+/** Reads the machine's key from this folder. Creates it there, unless other machines already know the old one. */
 export async function ensureIdentity(folder: string): Promise<Identity> {
-  if (isMissing(join(folder, 'machine.crt'))) {
+  const certFile = join(folder, 'machine.crt');
+  if (isMissing(certFile)) {
+    if (!isMissing(tableFileOf(dirname(folder))))
+      throw new UserError(`${certFile} is missing. Restore the file. Or, ${rejoinAdvice}`);
     const { cert, key } = await (await import('../../base/crypto/certificate.ts')).createCa('kuorum-machine', 36_500);
     writeWholeSync(join(folder, 'machine.key'), key);
-    writeWholeSync(join(folder, 'machine.crt'), cert);
+    writeWholeSync(certFile, cert);
   }
   const read = (file: string): string => readFileSync(join(folder, file), 'utf8');
   const pair = { cert: read('machine.crt'), key: read('machine.key') };

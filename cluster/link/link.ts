@@ -88,8 +88,7 @@ export class Link {
   constructor(options: LinkOptions) {
     const path = addressFileOf(options.dataDir);
     const file = readAddressFile(path);
-    if (file === undefined)
-      throw new UserError(`${path} is missing. Restore it, or run \`kuorum reset\` and join again`);
+    if (file === undefined) throw new UserError(`${path} is missing`);
     this.#options = options;
     this.#table = options.table;
     this.#file = file;

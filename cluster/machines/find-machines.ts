@@ -8,7 +8,7 @@ import { hostPort } from '../../base/net/host-port.ts';
 import { UserError } from '../../base/user-error.ts';
 import { type Machine, linkName, otherMachines, ownMachine, refuseRemoved } from '../state/config/machine-table.ts';
 import type { Layout } from '../state/layout/layout.ts';
-import { type Address, readAddressFile, writeAddressFile } from '../link/addresses.ts';
+import { type Address, emptyAddressFile, readAddressFile, writeAddressFile } from '../link/addresses.ts';
 import { askLink } from '../link/ask-link.ts';
 import { ensureIdentity } from '../link/identity.ts';
 import { addressFileOf } from '../link/link.ts';
@@ -63,11 +63,10 @@ export async function findMachines(layout: Layout, texts: readonly string[]): Pr
   const places = texts.map(parseAddress);
   const others = otherMachines(machines);
   const path = addressFileOf(layout.dataDir);
-  const file = readAddressFile(path);
+  const file = readAddressFile(path) ?? emptyAddressFile(layout.config.port);
   if (machines === undefined || others.length === 0) {
     throw new UserError('this cluster has no other machine; `kuorum invite` adds one');
   }
-  if (file === undefined) throw new UserError(`${path} is missing. Restore it, or run \`kuorum reset\` and join again`);
   const identity = await ensureIdentity(join(layout.dataDir, linkName));
   const knownOf = (key: string): Address =>
     file.addresses.find((each) => each.key === key) ?? { key, hosts: [], port: file.port, stamp: 0 };

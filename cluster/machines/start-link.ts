@@ -6,7 +6,8 @@ import type { Layout } from '../state/layout/layout.ts';
 import { latestLayout } from '../state/layout/state.ts';
 import type { Part } from '../processes/lifecycle/process-life.ts';
 import { ensureIdentity } from '../link/identity.ts';
-import { Link } from '../link/link.ts';
+import { emptyAddressFile, readAddressFile, writeAddressFile } from '../link/addresses.ts';
+import { Link, addressFileOf } from '../link/link.ts';
 import { stateOf } from '../processes/processes.ts';
 import { noteAnswering } from '../processes/other-machines.ts';
 import type { Host } from './admission.ts';
@@ -23,6 +24,11 @@ export async function startLink(initialLayout: Layout, log: Log): Promise<Part[]
   if (config.machines === undefined) throw new UserError('this cluster has one machine; `kuorum invite` adds another');
   refuseRemoved(config);
   const identity = await ensureIdentity(join(dataDir, linkName));
+  const path = addressFileOf(dataDir);
+  if (readAddressFile(path) === undefined) {
+    log.warn({ path }, 'the address file is missing, so the values of --port and --address are lost');
+    writeAddressFile(path, emptyAddressFile(config.port));
+  }
   const layout = latestLayout(initialLayout);
   const serve: Service = (socket, from, opening) => {
     const service = services.get(String(opening['service']));

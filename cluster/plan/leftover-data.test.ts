@@ -4,10 +4,13 @@ import t from 'tap';
 import { bootstrapOf } from '../../store/etcd/options/member-options.ts';
 import { TestCluster } from '../../store/etcd/testing/test-cluster.ts';
 import { parseClusterConfig } from '../state/config/cluster-config.ts';
+import { ensureIdentity } from '../link/identity.ts';
+import { tableOf } from '../members/testing/fake-machines.ts';
+import { saveTable } from '../state/config/machine-table.ts';
 import { layoutOf } from '../state/layout/layout.ts';
 import { storeFlagsOf } from '../state/layout/store-flags.ts';
 import { fenceRefusal, saveFence } from '../members/recovery-fence.ts';
-import { foundersOfLeftData } from './leftover-data.ts';
+import { foundersOfLeftData, tableOfLeftData } from './leftover-data.ts';
 import { performSteps, withRun } from './run.ts';
 import { foundersOfData } from './founders-of-data.ts';
 
@@ -88,5 +91,30 @@ void t.test('a new cluster drops the recovered.json of a deleted one, but left d
       const mayStart = fenceRefusal(layout, { clusterId: 'c', memberId: 'a' }) === undefined;
       t.equal(mayStart, name === 'deleted' && isFirstStart, name);
     }
+  }
+});
+
+void t.test('without cluster.json, only the first machine with all voters starts, and keeps its table', async (t) => {
+  const top = t.testdir();
+  const cases = [
+    ['AAA -w', 'a', [1, 2, 3], true],
+    ['AAA b', 'a', [1, 2, 3], true],
+    ['AAA b', 'a', [], false],
+    ['AAA b', 'b', [4], false],
+    ['AAA -w', 'w', [], false],
+    ['A B C', 'a', [1], false],
+  ] as const;
+  for (const [i, [text, own, withData, starts]] of cases.entries()) {
+    const config = { ...defaults, dataDir: join(top, String(i)) };
+    const table = { ...tableOf(text), own };
+    saveTable(config.dataDir, table);
+    for (const n of withData) mkdirSync(join(config.dataDir, `replica-${n}`, 'raft'), { recursive: true });
+    if (starts) t.strictSame(tableOfLeftData(config), table);
+    else t.throws(() => tableOfLeftData(config), /cluster\.json is missing.*join again$/);
+    await t.rejects(
+      ensureIdentity(join(config.dataDir, 'link')),
+      /machine\.crt is missing/,
+      'a member gets no new key',
+    );
   }
 });

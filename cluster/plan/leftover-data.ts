@@ -5,7 +5,15 @@ import { DataDirLockedError } from '../../raft/runtime/disk/data-dir-lock.ts';
 import type { Survivor } from '../../store/etcd/member/member.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { hasOwnStore } from '../state/config/external-store.ts';
-import { tableFileOf } from '../state/config/machine-table.ts';
+import {
+  type Machines,
+  isVoting,
+  otherMachines,
+  ownMachine,
+  readTable,
+  rejoinAdvice,
+  replicaNamesOf,
+} from '../state/config/machine-table.ts';
 import { type ReplicaPlace, everyPlace, layoutOf } from '../state/layout/layout.ts';
 import { replicaRoles } from '../members/replica-roles.ts';
 import { hasLog } from '../members/lost-replicas.ts';
@@ -22,6 +30,19 @@ async function readAny(replicas: readonly ReplicaPlace[]): Promise<[ReplicaPlace
     if (data?.members.has(data.memberId) === true) return [replica, data];
   }
   return undefined;
+}
+
+/**
+ * For a folder without cluster.json, returns its table of machines, if it has one. Throws unless this machine is the
+ * first one and has all voters and their data: only then does cluster.yaml describe its settings and replicas.
+ */
+export function tableOfLeftData(config: ClusterConfig): Machines | undefined {
+  const table = readTable(config.dataDir);
+  if (table === undefined) return undefined;
+  const { replicas, stateFile } = layoutOf({ ...config, machines: table });
+  if (ownMachine(table)?.isFirst === true && !otherMachines(table).some(isVoting) && replicas.some(hasLog))
+    return table;
+  throw new UserError(`${stateFile} is missing. Restore the file. Or, ${rejoinAdvice}`);
 }
 
 /**
@@ -44,11 +65,12 @@ export async function foundersOfLeftData(config: ClusterConfig): Promise<number 
   const url = data?.members.get(data.memberId)?.peerUrls[0];
   const port = config.port + (url === undefined ? 0 : Number(new URL(url).port) - replica!.peerPort);
   const roles = replicaRoles(layout);
-  const members = [...(data?.members.values() ?? left)].map(({ name }) => name);
+  const elsewhere = otherMachines(config.machines).flatMap(replicaNamesOf);
+  const members = [...(data?.members.values() ?? left)]
+    .map(({ name }) => name)
+    .filter((name) => !elsewhere.includes(name));
   const last = everyPlace(layout).findLastIndex(({ name }) => members.includes(name) || name in roles);
   const count = Math.max(members.length, last + 1);
-  if (left.length < count && existsSync(tableFileOf(config.dataDir)))
-    throw misfit('run `kuorum machine remove` on another machine, move the folder away, and join again');
   if (port !== config.port || count !== config.replicas)
     throw misfit(
       `repeat the earlier settings, with --replicas ${count} --port ${port}. For an empty cluster, move the folder away`,

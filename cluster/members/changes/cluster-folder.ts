@@ -1,12 +1,13 @@
 import { existsSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { makeFolderSync } from '../../../base/files/make-folder.ts';
+import { isMissing } from '../../../base/files/is-missing.ts';
 import { shellQuote } from '../../../base/text/shell-quote.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
 import { copyAsRoot } from '../../../node/namespaces/container-files.ts';
 import { requireOwnStore } from '../../state/config/external-store.ts';
-import { refuseOnMachines } from '../../state/config/machine-table.ts';
+import { refuseOnMachines, tableFileOf } from '../../state/config/machine-table.ts';
 import { namesIn } from '../../state/folders/folder-content.ts';
 import { hasLog } from '../lost-replicas.ts';
 import { resolveDataDir, hasCluster, linkTarget } from '../../state/folders/linked-folder.ts';
@@ -108,9 +109,10 @@ async function copyCluster(folder: string, original: string, say: ReportProgress
   await changeCluster(from, copy, say);
 }
 
-/** True if the folder has a cluster, or the Raft logs of a cluster that has lost its cluster.json. */
+/** True if the folder has a cluster, or the Raft logs or machine table of a cluster that has lost its cluster.json. */
 const hasData = (dataDir: string): boolean =>
   hasCluster(dataDir) ||
+  !isMissing(tableFileOf(dataDir)) ||
   namesIn(dataDir).some((name) => /^replica-\d+$/.test(name) && hasLog({ dir: join(dataDir, name) }));
 
 /**

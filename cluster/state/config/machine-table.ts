@@ -75,9 +75,19 @@ export function readStateFile<T>(path: string, otherwise = 'delete the cluster w
   }
 }
 
+/** Reads a file that the cluster can do without, such as an invitation or the last known addresses. */
 // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- the caller knows what it has written
-export const readLinkFile = <T>(path: string): T | undefined =>
-  readStateFile<T>(path, 'run `kuorum reset` and join again');
+export const readLinkFile = <T>(path: string): T | undefined => readStateFile<T>(path, 'delete it');
+
+/** The advice for a machine that has lost a file that makes it a member. */
+export const rejoinAdvice =
+  'if the cluster works without this machine, save its volumes, run `kuorum machine remove` on another machine, ' +
+  "move this machine's folder away, and join again";
+
+export const lostTableAdvice = `copy it from another machine, and set "own" in it to this machine's key. Or, ${rejoinAdvice}`;
+
+export const readTable = (dataDir: string): Machines | undefined =>
+  readStateFile<Machines>(tableFileOf(dataDir), lostTableAdvice);
 
 /** Returns this machine's entry in the table. Undefined if this machine was removed. */
 export const ownMachine = ({ machines, own }: Machines): Machine | undefined => machines.find(({ key }) => key === own);

@@ -8,12 +8,12 @@ import { parseClusterConfig } from '../config/cluster-config.ts';
 import type { ClusterConfig } from '../config/config-schema.ts';
 import {
   DamagedStateError,
-  readLinkFile,
+  lostTableAdvice,
+  readTable,
   readStateFile,
   refuseOnMachines,
   tableFileOf,
 } from '../config/machine-table.ts';
-import type { Machines } from '../config/machine-table.ts';
 import { maybeReadJson } from '../../../base/files/read-json.ts';
 import { takenNames } from '../folders/cluster-names.ts';
 import { hasUnfinishedJoin } from './unfinished-join.ts';
@@ -155,11 +155,9 @@ export function findState(folder: string): Layout | undefined {
   const nodes = { ...defaults.nodes, ...state.config.nodes };
   const store = { ...defaults.store, ...state.config.store };
   const apiServer = { ...defaults.apiServer, ...state.config.apiServer };
-  const machines = readLinkFile<Machines>(tableFileOf(dataDir));
+  const machines = readTable(dataDir);
   if (machines === undefined && state.formatVersion === formatOfMachines) {
-    throw new DamagedStateError(
-      `${tableFileOf(dataDir)} is missing. Restore the file, or run \`kuorum reset\` and join again`,
-    );
+    throw new DamagedStateError(`${tableFileOf(dataDir)} is missing. Restore the file, or ${lostTableAdvice}`);
   }
   // use the current path, because the folder may have moved
   return layoutOf(
