@@ -5,8 +5,10 @@ import { cidrFamily } from '../../../api/meta/ip.ts';
 import { chooseEndpoints, type ChosenEndpoints } from '../choose-endpoints.ts';
 import { endpointPlaces, type Family, type NodeView } from '../endpoint-places.ts';
 import { addressesOf, affinitySecondsOf, isProxied, machinePorts, sourceRangesOf } from '../service-addresses.ts';
+import { addressesExcept, rangesPerRuleMax } from './addresses-except.ts';
 import { poolRules } from './pool-rules.ts';
 import { familyKeywords, markForMasquerade, type RulePart } from './rule-part.ts';
+import { splitChain } from './split-chain.ts';
 
 export interface ProxyView extends NodeView {
   /**
@@ -205,7 +207,17 @@ class PortRules {
     if (ranges.length === 0 || balancers.length === 0) return;
     const id = `guard/${this.#id}`;
     const { ip } = familyKeywords[this.#family];
-    this.#chains[id] = [`${ip} saddr != { ${ranges.join(', ')} } drop`];
+    const others =
+      ranges.length > rangesPerRuleMax
+        ? addressesExcept(this.#family === 'IPv4' ? '0.0.0.0/0' : '::/0', ranges)
+        : [`!= { ${ranges.join(', ')} }`];
+    Object.assign(
+      this.#chains,
+      splitChain(
+        id,
+        others.map((set) => `${ip} saddr ${set} drop`),
+      ),
+    );
     for (const address of balancers) {
       this.#elements.push(['guarded-ips', `${address} . ${this.#protocol} . ${this.#port.port}`, `goto ${id}`]);
     }

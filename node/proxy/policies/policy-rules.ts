@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import type { NetworkPolicy } from '../../../api/types/networking-v1.ts';
 import type { Family } from '../endpoint-places.ts';
+import { addressesExcept } from '../nftables/addresses-except.ts';
 import { hostPortRoutes, type HostPortRoute } from './host-port-routes.ts';
 import {
   allowancesOf,
@@ -103,8 +104,8 @@ class PolicyPart {
   #peers({ pods, blocks }: AllowedPeers, direction: Direction, id: string): string[] {
     const { ip, addressType } = familyKeywords[this.#family];
     const side = `${ip} ${direction === 'ingress' ? 'saddr' : 'daddr'}`;
-    const ofBlocks = blocks.map(
-      ({ cidr, except }) => `${side} ${cidr}${except.length === 0 ? '' : ` ${side} != { ${except.join(', ')} }`}`,
+    const ofBlocks = blocks.flatMap(({ cidr, except }) =>
+      (except.length === 0 ? [cidr] : addressesExcept(cidr, except)).map((addresses) => `${side} ${addresses}`),
     );
     if (pods === undefined) return ofBlocks;
     this.#fill(`${id}/peers`, addressType, pods);
