@@ -1,8 +1,10 @@
 import t from 'tap';
 import { systemClock } from '../../../base/clock.ts';
+import { silentLog } from '../../../base/log.ts';
 import { TestClock } from '../../../base/testing/test-clock.ts';
 import { nodes } from '../../../client/resources.ts';
 import { startTestServer, testLog } from '../../../testing/api-server.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { NodeAgent } from './node-agent.ts';
 
 const internal = (address: string) => ({ type: 'InternalIP', address });
@@ -91,4 +93,24 @@ void t.test('while the API server is away, heartbeats back off and log each erro
     t.equal(warnings.length, 2 * outage);
     isAway = false;
   }
+});
+
+void t.test('a kubelet whose first status is refused still renews its Lease', async (t) => {
+  let renewals = 0;
+  const answer = async (): Promise<object> => ({});
+  const update = async (): Promise<object> => (renewals++, {});
+  const patch = () => Promise.reject(new Error('denied'));
+  const agent = new NodeAgent({
+    statusUpdateMs: 10_000,
+    leaseMs: 10_000,
+    client: { request: answer, resource: () => ({ create: answer, get: answer, update, patch }) } as never,
+    clock: new TestClock(),
+    log: silentLog,
+    input: () =>
+      ({ name: 'n', ips, machine: {}, runtimeVersion: '', images: [], pressures: new Set(), nowMs: 0 }) as never,
+    observed() {},
+  });
+  t.teardown(() => agent.stop());
+  void agent.start();
+  await t.resolves(eventually('a renewal', () => renewals > 0));
 });

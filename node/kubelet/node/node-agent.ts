@@ -99,6 +99,7 @@ export class NodeAgent {
   /** Resolves when the node is registered; retries until then. */
   async start(): Promise<void> {
     await this.#retry('could not register the node with the API server', retryMsMax, () => this.#register());
+    await this.updateStatus().catch(() => {}); // the loop tries again, and the Lease must not wait for it
     this.#loops = Promise.all([
       this.#each(this.#options.leaseMs, () => this.#renewLease()),
       this.#each(this.#options.statusUpdateMs, () => this.updateStatus()),
@@ -120,7 +121,7 @@ export class NodeAgent {
   }
 
   /** Repeats `action` with a back-off until it succeeds or the agent stops. Logs an error only when it changes. */
-  async #retry(failure: string, delayMsMax: number, action: () => Promise<void>): Promise<void> {
+  async #retry(failure: string, delayMsMax: number, action: () => Promise<unknown>): Promise<void> {
     const { clock, log } = this.#options;
     const { signal } = this.#abort;
     let logged: string | undefined;
@@ -148,7 +149,7 @@ export class NodeAgent {
     }
   }
 
-  async #register(): Promise<void> {
+  async #register(): Promise<Node> {
     const { client, log, observed } = this.#options;
     const input = this.#options.input();
     try {
@@ -162,7 +163,7 @@ export class NodeAgent {
     }
     observed(this.#node);
     this.#reportedMs = -Infinity;
-    await this.updateStatus();
+    return this.#node;
   }
 
   /**
@@ -189,8 +190,7 @@ export class NodeAgent {
       this.#node = await this.#current(input.name);
     } catch (error) {
       if (!isNotFound(error)) throw error;
-      await this.#register();
-      return;
+      this.#node = await this.#register();
     }
     // DaemonSets and most charts select nodes by these labels
     const labels = {
