@@ -8,6 +8,7 @@
  * The device's routes take precedence over the userspace tunnel (the link process), and vanish with the device.
  */
 import { networkInterfaces } from 'node:os';
+import { tryEach } from '../../base/try-each.ts';
 import { isDeepStrictEqual } from 'node:util';
 import { textOrEmpty } from '../../base/system/text-or-empty.ts';
 import { nodeProcessesMax } from '../state/config/network-ranges.ts';
@@ -76,14 +77,11 @@ export class KernelNetwork {
       this.#tunnels.delete(device);
       await remove(device);
     }
-    const errors: unknown[] = [];
-    for (const tunnel of tunnels.filter((each) => !this.#tunnels.has(deviceOf(each)))) {
+    const missing = tunnels.filter((each) => !this.#tunnels.has(deviceOf(each)));
+    await tryEach(missing, async (tunnel) => {
       await remove(deviceOf(tunnel)); // may be left over from a failed attempt
-      await open(outer, port, tunnel).then(
-        () => this.#tunnels.set(deviceOf(tunnel), tunnel),
-        (error: unknown) => errors.push(error),
-      );
-    }
-    if (errors.length > 0) throw errors[0];
+      await open(outer, port, tunnel);
+      this.#tunnels.set(deviceOf(tunnel), tunnel);
+    });
   }
 }

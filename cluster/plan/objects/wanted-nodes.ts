@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { tryEach } from '../../../base/try-each.ts';
 import type { Node } from '../../../api/types/core-v1.ts';
 import { sharedVolumesLabel, volumesFolderAnnotation } from '../../../api/volumes/local-volumes.ts';
 import { ifFound } from '../../../client/api-errors.ts';
@@ -61,11 +62,14 @@ export const planNodes = ({ count, groups }: ClusterConfig['nodes'], all: readon
 
 /** Deletes stopped nodes, and force-deletes their pods, so that controllers replace the pods at once. */
 export async function removeNodes(client: KubeClient, names: readonly string[]): Promise<void> {
-  for (const name of names) await ifFound(client.resource(nodes).delete(name));
-  for (const name of names) {
+  const deletePods = async (name: string): Promise<void> => {
     const { items } = await client.resource(pods).list({ fieldSelector: `spec.nodeName=${name}` });
-    for (const pod of items) await deleteByUid(client.resource(pods), pod, { gracePeriodSeconds: 0 });
-  }
+    await tryEach(items, (pod) => deleteByUid(client.resource(pods), pod, { gracePeriodSeconds: 0 }));
+  };
+  // delete all Nodes first, so that no replacement is scheduled to one of them
+  await tryEach(names, (name) => ifFound(client.resource(nodes).delete(name))).finally(() =>
+    tryEach(names, deletePods),
+  );
 }
 
 /**
@@ -81,10 +85,10 @@ export async function ensureWantedNodes(client: KubeClient, config: ClusterConfi
   const plan = (all: Node[]): NodeStep[] =>
     own ? planNodes({ ...config.nodes, count: Infinity }, all.filter(isOwn)) : planNodes(config.nodes, all);
   const surplus = plan(items).flatMap((step) => (step.do === 'remove' ? step.name : []));
-  await removeNodes(client, surplus);
   const update = async (node: Node): Promise<void> => {
     for (const step of plan([node])) if (step.do === 'patch') await resource.patch(step.name, 'merge', step.patch);
   };
-  for (const node of items) await ifFound(retryOnConflict(resource, node, update));
+  const updateAll = (): Promise<void> => tryEach(items, (node) => ifFound(retryOnConflict(resource, node, update)));
+  await removeNodes(client, surplus).finally(updateAll);
   return surplus;
 }

@@ -1,4 +1,5 @@
 import { BlockList, isIPv6 } from 'node:net';
+import { tryEach } from '../../../base/try-each.ts';
 import { rfc3339 } from '../../../base/clock.ts';
 import { ifFound, messageOf } from '../../../client/api-errors.ts';
 import { nodes } from '../../../client/resources.ts';
@@ -58,15 +59,12 @@ export function nodeRouteController(
       const left = await change(plan.delete, (route) => routes.delete(route));
       const missing = await change(plan.create, (route) => routes.create(route));
       const now = rfc3339(context.clock.nowMs());
-      let statusError: unknown;
-      for (const node of known) {
+      await tryEach(known, async (node) => {
         const name = node.metadata?.name ?? '';
         const condition = networkCondition(node, !missing.some((route) => route.node === name), now);
-        if (!condition) continue;
-        const patch = client.patch(name, 'strategic', { status: { conditions: [condition] } }, '', 'status');
-        await ifFound(patch).catch((error: unknown) => (statusError ??= error)); // the other nodes must not wait
-      }
-      if (statusError !== undefined) throw statusError;
+        if (condition)
+          await ifFound(client.patch(name, 'strategic', { status: { conditions: [condition] } }, '', 'status'));
+      });
       if (left.length + missing.length > 0)
         throw new Error(`${left.length + missing.length} routes could not be changed`);
       return routePeriodMs === undefined ? undefined : { requeueAfterMs: routePeriodMs };

@@ -1,4 +1,5 @@
 import { deepEqual } from '../../../api/meta/deep-equal.ts';
+import { tryEach } from '../../../base/try-each.ts';
 import type { ObjectMeta, OwnerReference } from '../../../api/types/meta-v1.ts';
 import { ifFound, isConflict, isNotFound, isPathNotFound } from '../../../client/api-errors.ts';
 import { replaceLists } from '../../../client/conflicts.ts';
@@ -235,13 +236,13 @@ class GarbageCollector {
     }
     const live = await this.#read(node.ref, node.identity.namespace, node.identity.name);
     if (live?.uid !== uid) return;
-    for (const dependent of this.#graph.dependentsOf(node)) {
-      if (!dependent.ref) continue;
+    await tryEach(this.#graph.dependentsOf(node), async (dependent) => {
+      if (!dependent.ref) return;
       const { namespace, name } = dependent.identity;
       const metadata = await this.#read(dependent.ref, namespace, name);
       if (metadata?.uid === dependent.uid)
         await this.#dropOwners(dependent.ref, metadata, (owner) => owner.uid === uid);
-    }
+    });
     await this.#removeFinalizer(node.ref, live, orphanFinalizer);
   }
 

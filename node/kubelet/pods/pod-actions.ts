@@ -22,7 +22,7 @@ import { dnsConfigOf, hostResolver, type ClusterDns } from '../containers/dns-co
 import { earlierContainers } from '../containers/earlier-containers.ts';
 import { StartError } from '../images/image-puller.ts';
 import { runHook } from '../containers/lifecycle-hooks.ts';
-import { tryEach } from '../volumes/try-each.ts';
+import { tryEach } from '../../../base/try-each.ts';
 import { mountedVolumes } from '../plan/mounted-volumes.ts';
 import { newestOf, type ObservedPod } from '../plan/observed-pod.ts';
 import type { Action, StopAction } from '../plan/actions.ts';

@@ -197,7 +197,10 @@ export class StaticPods {
     }
   }
 
-  #removeMirror(mirror: Pod): Promise<void> {
-    return deleteByUid(this.#options.client.resource(pods), mirror, { gracePeriodSeconds: 0 });
+  async #removeMirror(mirror: Pod): Promise<void> {
+    const { client, log } = this.#options;
+    await deleteByUid(client.resource(pods), mirror, { gracePeriodSeconds: 0 }).catch((error: unknown) =>
+      log.warn({ pod: keyOf(mirror), error: messageOf(error) }, 'could not delete a mirror pod; trying again'),
+    );
   }
 }

@@ -9,7 +9,7 @@ import type { PodSources } from '../sources/pod-sources.ts';
 import { growFileSystem } from './local-device.ts';
 import { deviceFolderOf } from './loop-device.ts';
 import { isMounted } from './memory-volume.ts';
-import { tryEach } from './try-each.ts';
+import { tryEach } from '../../../base/try-each.ts';
 
 const resizeConditions = new Set(['Resizing', 'FileSystemResizePending', 'ControllerResizeError', 'NodeResizeError']);
 const sizeOf = (capacity: Readonly<Record<string, string>> | undefined): number =>

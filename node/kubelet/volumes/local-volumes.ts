@@ -10,7 +10,7 @@ import { shellQuote } from '../../../base/text/shell-quote.ts';
 import { nodes } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
 import { MissingSourceError } from '../sources/missing-source.ts';
-import { tryEach } from './try-each.ts';
+import { tryEach } from '../../../base/try-each.ts';
 
 function maybeReadLink(link: string): string | undefined {
   try {

@@ -14,7 +14,7 @@ import type { KubeClient } from '../../../../client/types.ts';
 import { attachmentName, uniqueVolumeName } from '../../../../client/volume-attachment.ts';
 import { MissingSourceError } from '../../sources/missing-source.ts';
 import type { PodSources } from '../../sources/pod-sources.ts';
-import { tryEach } from '../try-each.ts';
+import { tryEach } from '../../../../base/try-each.ts';
 import { applyFsGroup } from '../volume-ownership.ts';
 import { csiCall } from './csi-call.ts';
 import { expandVolume } from '../expansion.ts';
