@@ -3,7 +3,7 @@ import type { Log } from '../base/log.ts';
 import type { HealthCheck } from './health/health-check.ts';
 import type { ObjectStore } from './objects/object-store.ts';
 import type { PostStartHook } from './bootstrap/post-start-hook.ts';
-import { EtcdError } from './storage/etcd-client.ts';
+import { EtcdError, UnreadableError } from './storage/etcd-client.ts';
 
 const retryDelayMs = 100;
 const alarmDelayMs = 5_000;
@@ -61,9 +61,11 @@ export class HookRunner {
         return;
       } catch (error) {
         if (signal.aborted) return;
-        if (error instanceof EtcdError && (error.kind === 'no-space' || error.kind === 'corrupt')) {
-          // The store has an alarm, and its repair needs a running server: to delete objects, or to replace a replica.
-          // So report ready, and retry the hook later.
+        const hasAlarm = error instanceof EtcdError && (error.kind === 'no-space' || error.kind === 'corrupt');
+        if (hasAlarm || error instanceof UnreadableError) {
+          // The repair of an alarm or of an unreadable object needs a running server: to delete objects, or to replace
+          // a replica. So report ready, and retry the hook later.
+          if (!this.#done.has(hook.name)) this.#log.warn({ hook: hook.name, err: error }, 'start hook postponed');
           this.#done.add(hook.name);
           sleep(alarmDelayMs, systemClock, signal).then(
             () => this.#run(hook, store),

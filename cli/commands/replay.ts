@@ -81,10 +81,10 @@ async function replayIn(
     );
     return;
   }
-  const interrupted = untilAborted(abortOnEndSignals());
   const revision = await revisionOf(folder, at);
   if (revision !== undefined) notice('--at applies to objects. Logs are those of the end of the recording');
   const { kubeconfig } = await startReplayed({ folder, dataDir, about, port, revision });
+  const interrupted = untilAborted(abortOnEndSignals()); // until now, a signal ends the process
   const [name, ...args] = command;
   if (name !== undefined) process.exit((await runCommand(name, args, kubeconfig)).code);
   introduce(about, revision, kubeconfig);
