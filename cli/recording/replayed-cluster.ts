@@ -97,7 +97,15 @@ export async function startReplayed({ folder, dataDir, about, port, revision }: 
     egress: new Egress({ cluster: { socketPath }, controlplane: { socketPath } }),
     // one server plays all kubelets, so its certificate cannot name their recorded addresses
     kubeletClient: { current: () => noCertificates },
-    admission: { disable: ['ServiceAccount', 'MutatingAdmissionWebhook', 'ValidatingAdmissionWebhook'] },
+    admission: {
+      disable: [
+        'ServiceAccount',
+        'MutatingAdmissionWebhook',
+        'ValidatingAdmissionWebhook',
+        'MutatingAdmissionPolicy',
+        'ValidatingAdmissionPolicy',
+      ],
+    },
   };
   mkdirSync(layout.logDir, { recursive: true });
   const log = createLog('cluster', 'info', [join(layout.logDir, 'cluster.log')]);
