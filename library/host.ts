@@ -63,6 +63,10 @@ const pollMs = 20;
 const applying = pLimit(8);
 /** Restores run one at a time. Each writes only differences, so two at once would leave a mix of both snapshots. */
 const restoring = pLimit(1);
+/** Each `scale` plans from the result of the one before. */
+const scaling = pLimit(1);
+/** How long `stop()` waits for the current step of a `scale`, which may still start a process. */
+const scaleStepMs = 5000;
 /** The limit for all `advanceClock` calls together. It keeps dates far below the year 9999, where RFC 3339 ends. */
 const advanceMsMax = 1000 * 366 * dayMs;
 
@@ -73,10 +77,14 @@ const alreadyRunningText = (dataDir: string): string =>
   'partition() does not affect it, and it stops with stop() or with this program, even if other programs use it';
 
 async function configOf(options: HostOptions): Promise<ClusterConfig> {
-  const { replicas, controllers, nodes = controllers === false ? 0 : undefined, runtime, dataDir } = options;
+  const { replicas, controllers, nodes, runtime, dataDir } = options;
   const existing = findState(dataDir)?.config;
   if (existing) return withChoices(existing, { replicas, nodes, runtime }, 'names', false);
-  const choices = { replicas: replicas ?? 1, nodes: nodes ?? 1, runtime: runtime ?? 'simulated' };
+  const choices = {
+    replicas: replicas ?? 1,
+    nodes: nodes ?? (controllers === false ? 0 : 1),
+    runtime: runtime ?? 'simulated',
+  };
   const config = withChoices({ ...parseClusterConfig('', 'startCluster'), dataDir }, choices, 'names', true);
   return onReservedPorts(config);
 }
@@ -92,6 +100,7 @@ class HostedCluster implements HostCalls {
   #opened: Snapshots | undefined;
   readonly #taken = new Map<number, StoredState>();
   #lastSnapshot = 0;
+  readonly #ending = new AbortController();
   /** the controllers to run, in the format of `--controllers` */
   #controllers: readonly string[] = [];
 
@@ -158,11 +167,18 @@ class HostedCluster implements HostCalls {
     }
   }
 
-  async scale({ replicas, nodes, drainTimeoutMs }: ScaleOptions): Promise<void> {
+  scale(options: ScaleOptions): Promise<void> {
+    return scaling(() => this.#scale(options));
+  }
+
+  async #scale({ replicas, nodes, drainTimeoutMs }: ScaleOptions): Promise<void> {
     const config = withChoices(this.#multiProcess.layout.config, { replicas, nodes }, 'names', false);
     await this.#opened?.close(); // reopen it later, as it knows only the old list of replicas
     this.#opened = undefined;
-    await this.#run(await Cluster.plan({ config }), { drainTimeoutMs });
+    // a new replica must not inherit the partition of a removed one
+    for (const { name } of everyPlace({ config }).slice(this.#multiProcess.layout.replicas.length))
+      this.#network?.heal(name);
+    await this.#run(await Cluster.plan({ config }), { drainTimeoutMs, signal: this.#ending.signal });
   }
 
   async apply(manifests: readonly Manifest[]): Promise<void> {
@@ -264,9 +280,7 @@ class HostedCluster implements HostCalls {
   async end(): Promise<void> {
     await this.#opened?.close();
     let stopping: Promise<void> | undefined;
-    // a temporary cluster needs no clean shutdown, because its data is deleted next
-    const stop = async (): Promise<void> =>
-      (stopping ??= this.#processes?.stop(undefined, this.#isTemporary ? 0 : undefined));
+    const stop = (): Promise<void> => (stopping ??= this.#stopProcesses());
     // The lock makes the next program wait until the cluster has stopped. If locking fails, stop anyway.
     const kept = this.#isTemporary ? undefined : this.#processes?.layout.dataDir;
     await (kept !== undefined && hasCluster(kept) ? withClusterLock(kept, stop).catch(stop) : stop());
@@ -274,6 +288,18 @@ class HostedCluster implements HostCalls {
     if (!this.#isTemporary || this.#layout === undefined) return;
     await this.#processes?.delete();
     rmSync(this.#layout.dataDir, { recursive: true, force: true, maxRetries: 3 });
+  }
+
+  async #stopProcesses(): Promise<void> {
+    // a temporary cluster needs no clean shutdown, because its data is deleted next
+    const stop = async (): Promise<void> => this.#processes?.stop(undefined, this.#isTemporary ? 0 : undefined);
+    const isScaling = (): boolean => scaling.activeCount > 0;
+    const wasScaling = isScaling();
+    this.#ending.abort(new UserError('the cluster has stopped'));
+    await stop();
+    if (!wasScaling) return;
+    await pollUntil(() => !isScaling(), scaleStepMs, pollMs);
+    await stop();
   }
 
   #connect(onWarning: (text: string) => void): KubeClient {

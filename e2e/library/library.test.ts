@@ -171,7 +171,7 @@ void t.test('a cluster of three replicas works while its leader is dead, paused 
   const cutOff = await cluster.partition();
   await write('cut-off');
   await cluster.heal(cutOff);
-  await cluster.scale({ replicas: 1 });
+  await Promise.all([cluster.scale({ replicas: 1 }), cluster.scale({ nodes: 0 })]); // the second keeps one replica
   await write('alone');
   await t.rejects(cluster.partition('replica-1'), { message: /^a partition needs/ });
   await t.rejects(cluster.partition('replica-4'), { message: 'there is no replica "replica-4"' });
@@ -214,12 +214,13 @@ void t.test('the paths of a cluster are absolute, even if TMPDIR is relative', a
 
 void t.test('a cluster with an explicit dataDir keeps its data after it stops', async (t) => {
   const dataDir = join(t.testdir(), 'kept');
-  const first = await startCluster({ dataDir, nodes: 0 });
+  const first = await startCluster({ dataDir });
   t.teardown(() => first.stop());
   await first.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'kept' } });
   await first.stop();
-  const second = await startCluster({ dataDir });
+  const second = await startCluster({ dataDir, controllers: false });
   t.teardown(() => second.stop());
+  t.equal((await second.list('nodes')).length, 1, 'a kept cluster keeps its nodes without controllers too');
   t.hasStrict(await clientOf(t, second).resource(configMaps).get('kept', 'default'), { metadata: { name: 'kept' } });
   const warned = new Promise((resolve) => process.once('warning', resolve));
   await (await startCluster({ dataDir })).stop();
