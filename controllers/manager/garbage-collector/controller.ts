@@ -59,6 +59,8 @@ class GarbageCollector {
   readonly #mayOrphan = new WeakSet<GraphNode>();
   /** counts the changes of CustomResourceDefinitions: all that we have seen, and those before the last discovery */
   readonly #definitionChanges = { seen: 0, discovered: 0 };
+  /** by owner, the count when its foreground deletion began. It does not wait for later changes, which may never end */
+  readonly #changesBefore = new WeakMap<GraphNode, number>();
   #discoveredMs = -Infinity;
   #startedMs: number | undefined;
 
@@ -144,8 +146,9 @@ class GarbageCollector {
     if (!node) return;
     if (node.isBeingDeleted && !node.isDeletingDependents) return;
     // Foreground deletion waits until new kinds are discovered and listed, because a dependent can be of any kind.
-    const mayLackKinds = this.#definitionChanges.seen > this.#definitionChanges.discovered;
-    if (node.isDeletingDependents && mayLackKinds) this.#discovery.runSoon();
+    const { seen, discovered } = this.#definitionChanges;
+    const mayLackKinds = node.isDeletingDependents && this.#changesBefore.getOrInsert(node, seen) > discovered;
+    if (mayLackKinds) this.#discovery.runSoon();
     const isSettled = this.#monitors.isSettled && !mayLackKinds;
     if (node.isDeletingDependents && !isSettled) return retryUnsynced;
     const isVirtual = node.ref === undefined;

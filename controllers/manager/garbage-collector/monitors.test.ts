@@ -141,3 +141,16 @@ void t.test('orphaning frees the other dependents while one refuses the change',
   await eventually('b is an orphan', () => !store.get(secrets, 'default', 'b').metadata?.ownerReferences?.length);
   t.ok(store.find(secrets, 'default', 'owner'), 'the owner waits for a');
 });
+
+void t.test('a foreground deletion ends while definitions keep changing', async (t) => {
+  const { store, deleted } = await widgetCluster(t, 3_600_000);
+  store.create(definitions, '', { metadata: { name: 'busy' } });
+  let count = 0;
+  const changing = setInterval(
+    () => store.patch(definitions, '', 'busy', { metadata: { labels: { n: `${count++}` } } }, ''),
+    10,
+  );
+  await eventually('a few changes', () => count > 5);
+  store.delete(secrets, 'default', 'top', { propagationPolicy: 'Foreground' });
+  await t.resolves(deleted('top').finally(() => clearInterval(changing)));
+});
