@@ -17,7 +17,8 @@ void t.test('addressesExcept holds exactly the addresses that no exception has, 
       all.fill(value, offsetOf(first), offsetOf(last) + 1);
     const expected = mark(Array<boolean>(4096).fill(false), block.at(0), block.at(block.size - 1n), true);
     for (const hole of holes) mark(expected, hole.at(0), hole.at(hole.size - 1n), false);
-    const sets = addressesExcept(String(block), holes.map(String)).map((set) => set.slice(2, -2).split(', '));
+    const texts = holes.map((hole) => (hole.size === 1n ? hole.at(0) : String(hole)));
+    const sets = addressesExcept(String(block), texts).map((set) => set.slice(2, -2).split(', '));
     const actual = Array<boolean>(4096).fill(false);
     for (const [first = '', last = first] of sets.flat().map((range) => range.split('-')))
       mark(actual, first, last, true);

@@ -4,13 +4,13 @@ import { IpBlock } from '../../../base/net/ip-block.ts';
 export const rangesPerRuleMax = 100;
 
 /**
- * Returns anonymous sets that together hold the addresses of `cidr` outside all of `except`. Each set fits into one
- * rule. A negated list cannot be split in that way.
+ * Returns anonymous sets that together hold the addresses of `cidr` outside the blocks and addresses of `except`.
+ * Each set fits into one rule. A negated list cannot be split in that way.
  */
 export function addressesExcept(cidr: string, except: readonly string[]): string[] {
   const block = IpBlock.parse(cidr)!;
   const holes = except
-    .flatMap((text) => IpBlock.parse(text) ?? [])
+    .flatMap((text) => IpBlock.parse(text.includes('/') ? text : `${text}/${block.addressBits}`) ?? [])
     .filter((hole) => hole.overlaps(block))
     .map((hole) => ({ start: block.offsetOf(hole.at(0)) ?? 0n, size: hole.size }))
     .sort((a, b) => Number(a.start - b.start));
