@@ -26,8 +26,9 @@ export const hasNoLog = ({ dir }: ReplicaPlace): boolean =>
 /** Returns the replicas that have or ever had a log. */
 export function everStarted(layout: Layout): readonly string[] {
   const have = layout.replicas.filter(hasLog).map(({ name }) => name);
-  // older versions did not save the list of started replicas. Without it, assume that all started if any has a log
-  const before = startedReplicas(layout.dataDir) ?? (have.length > 0 ? layout.replicas.map(({ name }) => name) : []);
+  // the list is missing if cluster.json is lost or from an older version. Then assume that all started if any has a log
+  const saved = existsSync(layout.stateFile) ? startedReplicas(layout.dataDir) : undefined;
+  const before = saved ?? (have.length > 0 ? layout.replicas.map(({ name }) => name) : []);
   return [...new Set([...before, ...have])];
 }
 

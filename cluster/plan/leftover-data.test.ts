@@ -1,4 +1,4 @@
-import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { bootstrapOf } from '../../store/etcd/options/member-options.ts';
@@ -11,7 +11,9 @@ import { layoutOf } from '../state/layout/layout.ts';
 import { storeFlagsOf } from '../state/layout/store-flags.ts';
 import { fenceRefusal, saveFence } from '../members/recovery-fence.ts';
 import { foundersOfLeftData, tableOfLeftData } from './leftover-data.ts';
-import { performSteps, withRun } from './run.ts';
+import { observe } from './observe.ts';
+import { plan } from './plan.ts';
+import { performSteps, runPlan, withRun } from './run.ts';
 import { foundersOfData } from './founders-of-data.ts';
 
 const defaults = parseClusterConfig('', 'c');
@@ -117,4 +119,12 @@ void t.test('without cluster.json, only the first machine with all voters starts
       'a member gets no new key',
     );
   }
+});
+
+void t.test('without cluster.json, replicas that have lost their data do not start empty', async (t) => {
+  const config = { ...defaults, dataDir: t.testdir({ 'replica-3': { raft: {} } }) };
+  const layout = layoutOf(config);
+  const planned = plan({ config }, observe(layout, undefined));
+  await t.rejects(runPlan(layout, planned, {}), /2 of 3 replicas \(replica-1, replica-2\) .* lost their data.*recover/);
+  t.ok(existsSync(layout.stateFile), '`kuorum recover` needs this file');
 });

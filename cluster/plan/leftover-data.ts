@@ -34,7 +34,7 @@ async function readAny(replicas: readonly ReplicaPlace[]): Promise<[ReplicaPlace
 
 /**
  * For a folder without cluster.json, returns its table of machines, if it has one. Throws unless this machine is the
- * first one and has all voters and their data: only then does cluster.yaml describe its settings and replicas.
+ * first one with all voters and some of their data: only then does cluster.yaml describe its settings and replicas.
  */
 export function tableOfLeftData(config: ClusterConfig): Machines | undefined {
   const table = readTable(config.dataDir);

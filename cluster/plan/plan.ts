@@ -184,6 +184,13 @@ export function plan(wanted: Wanted, found: Observed): Plan {
     isNew: !found.hasStarted && !isRestored && config.machines === undefined,
   };
   if (unfinished !== undefined) return { ...facts, steps: [{ do: 'finish', work: unfinished.kind }] };
+  // write a lost cluster.json first, because healing and `kuorum recover` need it. `runPlan` then plans again
+  if (stored === undefined && replicasThat(layout, observed, 'lost').length > 0) {
+    const notes = [
+      'cluster.json and the data of a replica are missing. That file is written before the other steps are planned',
+    ];
+    return { ...facts, notes, steps: [{ do: 'save', changed, origin }] };
+  }
   if (!staysLearner(layout)) checkMajorityLeft(layout, replicasThat(layout, observed, 'lost'), facts.voters);
   if (resize.leaving.length > 0 || replicasThat(layout, observed, 'joins').length > 1) checkCanResize(found);
   const certificates = when(dueCertificates.length > 0, { do: 'certificates', names: dueCertificates });
