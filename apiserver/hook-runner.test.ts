@@ -23,5 +23,5 @@ void t.test('an object that cannot be decrypted does not keep the server from be
   const runner = new HookRunner([{ name: 'reads', run: () => Promise.reject(err) }], silentLog);
   t.teardown(() => runner.stop());
   await runner.run(new FakeStore());
-  for (const { check } of runner.checks) t.doesNotThrow(check);
+  for (const each of runner.checks) t.doesNotThrow(() => each.check());
 });

@@ -36,7 +36,7 @@ export interface MachineChoices {
 export interface InviteOptions extends MachineChoices {
   readonly isReplica: boolean;
   readonly lifeMs: number;
-  /** if it aborts, the restarts are still completed, because a repeated `invite` would skip them */
+  /** after an abort, `invite` makes no token. It finishes its restarts, because a second run would skip them */
   readonly signal?: AbortSignal;
 }
 
@@ -134,7 +134,7 @@ async function ensureLink(before: Layout, key: string, listening: Listening, opt
   if (own !== undefined && options.name !== undefined && machineName(options) !== own.name) {
     throw new UserError(`this machine is named ${own.name}, which cannot change. Leave out --name`);
   }
-  // a machine with a table does not start without its address file
+  // write this file first, so that a crash keeps --port and --address
   if (own === undefined) writeAddressFile(path, { addresses: [], ...listening });
   const layout = own === undefined ? beginTable(before, key, machineName(options)) : before;
   if (isSameListening(known, listening) && stateOf(layout, linkName).pid !== undefined) return layout;

@@ -2,7 +2,7 @@ import t from 'tap';
 import { parseClusterConfig } from '../state/config/cluster-config.ts';
 import { withOnlyOwnReplicas } from '../state/config/machine-table.ts';
 import { tableOf } from './testing/fake-machines.ts';
-import { nextVoterChange, withMachine, withoutMachine } from './table-changes.ts';
+import { mayChangeVoters, nextVoterChange, withMachine, withoutMachine } from './table-changes.ts';
 
 const { network } = parseClusterConfig('', '/');
 
@@ -74,4 +74,18 @@ void t.test('a recovery keeps this machine and the workers, and removes the othe
     ],
   );
   t.end();
+});
+
+void t.test('the machine that must change the voters checks, whichever learners have not started', async (t) => {
+  for (const text of ['AAA b c', 'A B c d', 'AAA B C d e', 'A B C d e f']) {
+    const table = tableOf(text);
+    for (const idle of ['', ...table.machines.filter(({ isLearner }) => isLearner).map(({ name }) => name)]) {
+      const own = nextVoterChange(table, ({ name }) => name !== idle)?.by.key;
+      if (own !== undefined)
+        t.ok(
+          mayChangeVoters({ ...table, own }, () => true),
+          `${text}, not started: ${idle}`,
+        );
+    }
+  }
 });

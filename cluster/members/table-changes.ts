@@ -115,11 +115,12 @@ export function nextVoterChange(
 }
 
 /**
- * True if this machine may have to change the voters. That holds for each learner while a promotion is due, because
- * only the store knows which learners have started.
+ * True if this machine may have to change the voters. Only the store knows which learners have started, so a
+ * learner assumes that all have, and a voter that none has.
  */
 export function mayChangeVoters(table: Machines, isUp: (machine: Machine) => boolean): boolean {
-  const change = nextVoterChange(table, isUp);
   const own = ownMachine(table);
-  return change?.do === 'promote' ? own?.isLearner === true : change !== undefined && change.by === own;
+  if (own?.isLearner === true) return nextVoterChange(table, isUp)?.do === 'promote';
+  const change = nextVoterChange(table, (machine) => !machine.isLearner && isUp(machine));
+  return change !== undefined && change.by === own;
 }

@@ -115,7 +115,9 @@ export function refuseOnMachines(
   if (machines === undefined) return;
   const own = ownMachine(machines);
   const reverts = own?.isFirst === true && own.replicas.length === replicas;
-  const until = reverts ? 'its invitations expire, even used ones' : 'you restore its backup into a new cluster';
+  const until = reverts
+    ? 'its invitations expire, even used ones, and it has run alone for 10 s'
+    : 'you restore its backup into a new cluster';
   const alone = otherMachines(machines).length > 0 ? '' : `. With one machine, it counts as such until ${until}`;
   throw new UserError(`${what} does not work on a cluster of several machines. ${advice}${alone}`);
 }

@@ -133,7 +133,8 @@ const foreignState = (dataDir: string): UserError =>
 
 function readState(dataDir: string): StateFile | undefined {
   const path = join(dataDir, 'cluster.json');
-  const state = readStateFile<StateFile>(path, 'delete it and run `kuorum up`, which keeps the data');
+  const next = existsSync(tableFileOf(dataDir)) ? 'says whether this machine must join again' : 'keeps the data';
+  const state = readStateFile<StateFile>(path, `delete it and run \`kuorum up\`, which ${next}`);
   if (state === undefined) return undefined;
   if (!Object.hasOwn(state, 'formatVersion')) throw foreignState(dataDir);
   if (state.formatVersion !== formatVersion && state.formatVersion !== formatOfMachines) {

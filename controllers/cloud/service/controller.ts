@@ -142,8 +142,10 @@ class ServiceBalancers {
     const status = await this.#balancers.ensure(service, current).catch(async (error: unknown) => {
       const { accepted } = entry;
       if (accepted === undefined || accepted.nodes === nodeSet) throw error;
-      await this.#balancers.update(accepted.service, current);
-      entry.accepted = { ...accepted, nodes: nodeSet };
+      await this.#balancers.update(accepted.service, current).then(
+        () => (entry.accepted = { ...accepted, nodes: nodeSet }),
+        () => {}, // report why the settings were refused; the retry repeats the update
+      );
       throw error;
     });
     entry.accepted = { service, nodes: nodeSet };

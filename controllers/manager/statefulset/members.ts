@@ -88,7 +88,10 @@ export function claimOwners(
         ...(whenDeleted === 'Delete' && !goesWithPod ? [controllerRef(statefulSets, set)] : []),
       ];
   const isRight =
-    wanted.length === ours.length && wanted.every(({ uid }) => ours.some((o) => o.uid === uid && o.controller));
+    wanted.length === ours.length &&
+    wanted.every(({ uid }) =>
+      ours.some((o) => o.uid === uid && o.controller && !(goesWithPod && o.blockOwnerDeletion)),
+    );
   return isRight ? undefined : [...others, ...wanted];
 }
 

@@ -99,11 +99,14 @@ export class NodeAgent {
   /** Resolves when the node is registered; retries until then. */
   async start(): Promise<void> {
     await this.#retry('could not register the node with the API server', retryMsMax, () => this.#register());
-    await this.updateStatus().catch(() => {}); // the loop tries again, and the Lease must not wait for it
+    if (this.#abort.signal.aborted) return;
+    // the Lease must not depend on the first status, which a webhook may refuse. The loop tries it again
+    const first = this.updateStatus().catch(() => {});
     this.#loops = Promise.all([
       this.#each(this.#options.leaseMs, () => this.#renewLease()),
-      this.#each(this.#options.statusUpdateMs, () => this.updateStatus()),
+      first.then(() => this.#each(this.#options.statusUpdateMs, () => this.updateStatus())),
     ]);
+    await first;
   }
 
   async stop(): Promise<void> {
