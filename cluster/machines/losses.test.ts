@@ -31,6 +31,7 @@ void t.test('the status says which machine losses the cluster survives, using on
       /^The cluster has no majority, and takes no writes\. Bring back/,
     ],
     ['A B C', 'a:waits b:waits c:waits', /^A majority of the replicas runs, but none of them serves now/],
+    ['A b c', 'a:waits b:stopped', /machines\. c may just have become a voter: .*`kuorum recover`$/],
   ] as const;
   for (const [text, answers, expected] of cases) {
     t.match(lossesText(tableOf(text), reportsOf(tableOf(text), answers)), expected, `${text}: ${answers}`);

@@ -115,9 +115,13 @@ export class StoreAdmin {
     }
   }
 
-  /** Promotes the learners with these peer URLs when all have caught up. The `StoreConnector` must know them. */
+  /**
+   * Promotes the learners with these peer URLs when all have caught up. The `StoreConnector` must know them. The order
+   * matters: after the first promotion, the majority may need that member, so a machine that is just joining goes last.
+   */
   async promoteTogether(peerUrls: readonly string[]): Promise<void> {
-    const learners = (await this.list()).filter((member) => member.isLearner && isAt(member, peerUrls));
+    const members = await this.list();
+    const learners = peerUrls.flatMap((url) => members.filter((member) => member.isLearner && isAt(member, [url])));
     const { raftIndex } = (await this.#repeat(() => this.#leader())).status;
     for (const learner of learners) await this.#untilApplied(learner, raftIndex);
     for (const { ID } of learners) await this.promote(ID);

@@ -54,7 +54,10 @@ export function lossesText(table: MachineTable, reports: Reports, ownKey?: strin
     replicasOf(machine)?.some(({ role, apiReady }) => apiReady || (role === 'leader' && leftAfter(0) >= majority)),
   );
   if (!serves && leftAfter(0) >= majority) {
-    return 'A majority of the replicas runs, but none of them serves now. If that lasts, check the network between their machines';
+    // the table names a learner as a voter only after its promotion
+    const learners = machines.filter((machine) => machine.isLearner && replicasOf(machine) === undefined);
+    const promoted = `. ${namesOf(learners)} may just have become a voter: bring it back, or run \`kuorum down\` and \`kuorum recover\``;
+    return `A majority of the replicas runs, but none of them serves now. If that lasts, check the network between their machines${learners.length > 0 ? promoted : ''}`;
   }
   if (!serves && silent.length === 0) return `The cluster has no majority, and takes no writes. ${bringBack}`;
   if (!serves) {

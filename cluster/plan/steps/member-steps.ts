@@ -29,7 +29,7 @@ import { type Run, type StepKind, list } from './step-kind.ts';
 const now = (): string => rfc3339(systemClock.nowMs());
 const placeOf = (layout: Layout, name: string): ReplicaPlace => everyPlace(layout).find((each) => each.name === name)!;
 const peerUrlsOf = (layout: Layout, names: readonly string[]): string[] =>
-  everyPlace(layout).flatMap(({ name, peerUrl }) => (names.includes(name) ? peerUrl : []));
+  names.flatMap((name) => everyPlace(layout).find((place) => place.name === name)?.peerUrl ?? []);
 
 /** Marks replicas as new. Runs before the step `save`, so that no later start treats them as having data. */
 export const reserve: StepKind<{ replicas: readonly string[] }> = {
