@@ -1,10 +1,10 @@
-import { X509Certificate, createHash, randomBytes } from 'node:crypto';
+import { type X509Certificate, createHash, randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import { isMissing } from '../../base/files/is-missing.ts';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
-import type { KeyPair } from '../../base/crypto/key-pair.ts';
+import { type KeyPair, certificateOf } from '../../base/crypto/key-pair.ts';
 import { UserError } from '../../base/user-error.ts';
 import { rejoinAdvice, tableFileOf } from '../state/config/machine-table.ts';
 
@@ -38,15 +38,18 @@ export function keyOfRemote(socket: TLSSocket): string {
 /** Reads the machine's key from this folder. Creates it there, unless other machines already know the old one. */
 export async function ensureIdentity(folder: string): Promise<Identity> {
   const certFile = join(folder, 'machine.crt');
-  if (isMissing(certFile)) {
-    if (!isMissing(tableFileOf(dirname(folder))))
-      throw new UserError(`${certFile} is missing. Restore the file. Or, ${rejoinAdvice}`);
+  if (isMissing(certFile) && isMissing(tableFileOf(dirname(folder)))) {
     const { cert, key } = await (await import('../../base/crypto/certificate.ts')).createCa('kuorum-machine', 36_500);
     writeWholeSync(join(folder, 'machine.key'), key);
     writeWholeSync(certFile, cert);
   }
-  const read = (file: string): string => readFileSync(join(folder, file), 'utf8');
-  const pair = { cert: read('machine.crt'), key: read('machine.key') };
+  const read = (path: string): string => (isMissing(path) ? '' : readFileSync(path, 'utf8'));
+  const pair = { cert: read(certFile), key: read(join(folder, 'machine.key')) };
+  const certificate = certificateOf(pair);
+  if (certificate === undefined)
+    throw new UserError(
+      `machine.crt or machine.key in ${folder} is missing or damaged. Restore both. Or, ${rejoinAdvice}`,
+    );
   const context = createSecureContext({ ...pair, minVersion: 'TLSv1.3' });
-  return { key: keyIn(new X509Certificate(pair.cert)), pair, context };
+  return { key: keyIn(certificate), pair, context };
 }

@@ -115,7 +115,7 @@ void t.test('without cluster.json, only the first machine with all voters starts
     else t.throws(() => tableOfLeftData(config), /cluster\.json is missing.*join again$/);
     await t.rejects(
       ensureIdentity(join(config.dataDir, 'link')),
-      /machine\.crt is missing/,
+      /machine\.crt .* is missing/,
       'a member gets no new key',
     );
   }

@@ -133,8 +133,10 @@ const foreignState = (dataDir: string): UserError =>
 
 function readState(dataDir: string): StateFile | undefined {
   const path = join(dataDir, 'cluster.json');
-  const next = existsSync(tableFileOf(dataDir)) ? 'says whether this machine must join again' : 'keeps the data';
-  const state = readStateFile<StateFile>(path, `delete it and run \`kuorum up\`, which ${next}`);
+  const otherwise = existsSync(tableFileOf(dataDir))
+    ? 'move it away and run `kuorum up`, which says whether this machine must join again'
+    : 'delete it and run `kuorum up`, which keeps the data';
+  const state = readStateFile<StateFile>(path, otherwise);
   if (state === undefined) return undefined;
   if (!Object.hasOwn(state, 'formatVersion')) throw foreignState(dataDir);
   if (state.formatVersion !== formatVersion && state.formatVersion !== formatOfMachines) {
@@ -200,17 +202,18 @@ export function latestLayout(first: Layout): () => Layout {
   };
 }
 
+const defaultLayout = (dataDir: string): Layout => layoutOf({ ...parseClusterConfig('', dataDir), dataDir });
+
 /** Loads the state, or the defaults if it is damaged or a join has not saved it, so that `reset` still works. */
 export function loadStateOrDefaults(dataDir: string): Layout {
-  const defaults = (): Layout => layoutOf({ ...parseClusterConfig('', dataDir), dataDir });
-  if (hasUnfinishedJoin(dataDir)) return defaults();
+  if (hasUnfinishedJoin(dataDir)) return defaultLayout(dataDir);
   try {
     return loadState(dataDir);
   } catch (error) {
     if (!(error instanceof DamagedStateError)) throw error;
     const isJson = maybeReadJson(join(dataDir, 'cluster.json')) !== undefined; // then its format has shown that it is ours
     if (!isJson && takenNames(dataDir).length > 0) throw foreignState(dataDir);
-    return defaults();
+    return defaultLayout(dataDir);
   }
 }
 
