@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { print, notice } from '../../base/print.ts';
 import { bootstrapOf } from '../../store/etcd/options/member-options.ts';
 import type { BackupFile } from '../../store/etcd/backup/backup-file.ts';
@@ -48,10 +49,17 @@ const instead = 'Use `etcdutl snapshot restore`, or restore into a new cluster w
 const unchanged = 'Nothing was changed';
 
 const storeUser = 'kube-apiserver-etcd-client';
-const lockedOutText =
-  `Warning: the backup has authentication enabled, but no user ${storeUser}, so the API servers cannot read it. ` +
-  `While \`kuorum up\` waits, run \`etcdctl --user root user add ${storeUser} --no-password\` and ` +
-  `\`etcdctl --user root user grant-role ${storeUser} root\` (see docs/guides/users-and-roles.md)`;
+
+function lockedOutText({ replicas, pkiDir }: Layout): string {
+  const file = (name: string): string => shellQuote(join(pkiDir, name));
+  const pair = `--cert ${file('apiserver-etcd-client.crt')} --key ${file('apiserver-etcd-client.key')}`;
+  const etcdctl = `etcdctl --endpoints ${replicas[0]?.clientUrl} --cacert ${file('etcd-ca.crt')} ${pair} --user root`;
+  return [
+    `Warning: the backup has authentication enabled, but no user ${storeUser}, so the API servers cannot read it. While \`kuorum up\` waits, run:`,
+    `  ${etcdctl} user add ${storeUser} --no-password`,
+    `  ${etcdctl} user grant-role ${storeUser} root`,
+  ].join('\n');
+}
 
 const locksOutApiServers = (backup: BackupFile): boolean =>
   backup.get(bucketName.auth, authName.enabled)?.[0] === 1 && backup.get(bucketName.authUsers, storeUser) === undefined;
@@ -117,7 +125,7 @@ export async function restoreCluster(backup: string, options: RestoreClusterOpti
     updateState(dataDir, { restoredRevision: Math.max(restored.revision, restoredRevisionOf(dataDir)) });
     await doWork(layout, { kind: 'restore' }, print);
     reportRestored(backup, counted(layout.replicas.length, 'replica'), restored);
-    if (await withBackup(backup, locksOutApiServers, { checkHash: false })) print(lockedOutText);
+    if (await withBackup(backup, locksOutApiServers, { checkHash: false })) print(lockedOutText(layout));
     if (existing === undefined)
       print(`This is a new cluster in ${place.folder}. To restore into an existing one, name it with --data-dir.`);
     print(`\`kuorum up${clusterFlag(options)}\` starts the cluster with the restored data.`);
