@@ -51,7 +51,8 @@ export function serviceController(context: ControllerContext, provider: LoadBala
 
 interface KnownBalancer {
   service: Service;
-  nodes?: string;
+  /** true once the load balancer and the status are known to match `service` */
+  isApplied?: boolean;
   /** the last settings that the provider accepted. They keep getting the nodes while it refuses newer ones */
   accepted?: { readonly service: Service; readonly nodes: string };
 }
@@ -62,7 +63,7 @@ class ServiceBalancers {
   readonly #nodes: Lister<Node>;
   readonly #client: ResourceClient<Service>;
   readonly #events: EventRecorder;
-  /** each load balancer's settings, by the key of its Service. `nodes` is absent until they are applied */
+  /** each load balancer's settings, by the key of its Service */
   readonly #known = new Map<string, KnownBalancer>();
 
   constructor({ client, informers, recorder }: ControllerContext, balancers: LoadBalancers) {
@@ -97,10 +98,9 @@ class ServiceBalancers {
   outdated(keys = [...this.#known.keys()]): string[] {
     const all = this.#nodes.list();
     return keys.flatMap((key) => {
-      const known = this.#known.get(key);
+      const accepted = this.#known.get(key)?.accepted;
       const service = getByKey(this.#services, key);
-      const applied = known?.nodes ?? known?.accepted?.nodes;
-      return service && applied !== undefined && nodeSetText(nodesFor(service, all)) !== applied ? key : [];
+      return service && accepted && nodeSetText(nodesFor(service, all)) !== accepted.nodes ? key : [];
     });
   }
 
@@ -123,11 +123,11 @@ class ServiceBalancers {
     const known = this.#known.get(key);
     // `kubectl replace` drops the finalizer
     const isNew = !hasFinalizer(service);
-    if (!isNew && known?.nodes !== undefined && balancerInput(known.service) === balancerInput(service)) {
-      if (known.nodes === nodeSet) return;
-      delete known.nodes; // a failed update may have taken effect, so its retry must call `ensure`
+    if (!isNew && known?.isApplied && balancerInput(known.service) === balancerInput(service)) {
+      if (known.accepted?.nodes === nodeSet) return;
+      known.isApplied = false; // a failed update may have taken effect, so its retry must call `ensure`
       await this.#balancers.update(service, current);
-      Object.assign(known, { service, nodes: nodeSet, accepted: { service, nodes: nodeSet } });
+      Object.assign(known, { service, isApplied: true, accepted: { service, nodes: nodeSet } });
       this.#recordEvent(service, 'Normal', 'UpdatedLoadBalancer', 'Updated load balancer with new hosts');
       return;
     }
@@ -150,7 +150,7 @@ class ServiceBalancers {
     });
     entry.accepted = { service, nodes: nodeSet };
     const isChanged = await this.#writeStatus(service, status);
-    entry.nodes = nodeSet;
+    entry.isApplied = true;
     if (isNew || isChanged) this.#recordEvent(service, 'Normal', 'EnsuredLoadBalancer', 'Ensured load balancer');
   }
 
