@@ -121,7 +121,9 @@ export class StoreAdmin {
    */
   async promoteTogether(peerUrls: readonly string[]): Promise<void> {
     const members = await this.list();
-    const learners = peerUrls.flatMap((url) => members.filter((member) => member.isLearner && isAt(member, [url])));
+    const learners = peerUrls
+      .flatMap((peerUrl) => memberOf(members, { peerUrl }) ?? [])
+      .filter(({ isLearner }) => isLearner);
     const { raftIndex } = (await this.#repeat(() => this.#leader())).status;
     for (const learner of learners) await this.#untilApplied(learner, raftIndex);
     for (const { ID } of learners) await this.promote(ID);
