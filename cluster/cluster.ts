@@ -34,7 +34,7 @@ export { ensureWantedNodes } from './plan/objects/wanted-nodes.ts';
 export { storeFlagsOf } from './state/layout/store-flags.ts';
 export { adminClient, withAdminClient } from './state/pki/admin-client.ts';
 export { caNames, checkAuthorities } from './state/pki/authorities.ts';
-export { ensurePki, leafCertificatesOf } from './state/pki/cluster-pki.ts';
+export { ensurePki, storeUser, leafCertificatesOf } from './state/pki/cluster-pki.ts';
 export { hasLostContext, hasWholeKubeconfig, writeKubeconfig } from './state/kubeconfig/kubeconfig-file.ts';
 export { readCertificate, readPair, readPkiFile, unusableFileOf } from './state/pki/pem-files.ts';
 export { reportOnProvider } from './plan/try-provider.ts';

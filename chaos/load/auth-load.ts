@@ -1,7 +1,7 @@
 import { sleep } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { Random } from '../../base/random.ts';
-import { describeMember } from '../../cluster/cluster.ts';
+import { describeMember, storeUser } from '../../cluster/cluster.ts';
 import type { ClusterUnderLoad } from '../cluster/chaos-cluster.ts';
 import { StoreClient } from '../cluster/store-client.ts';
 import { bytesOf } from '../../check/wire.ts';
@@ -10,8 +10,6 @@ const callTimeoutMs = 2000;
 const setUpTimeoutMs = 30_000;
 const roundPauseMs = 1000;
 const user = { name: 'chaos', password: 'chaos' };
-/** the common name in the client certificate that the API servers and the other load clients use */
-const certificateUser = 'kube-apiserver-etcd-client';
 const readWrite = 2;
 
 /** Turns the store's authentication on. Clients with the API servers' certificate keep all permissions. */
@@ -23,7 +21,7 @@ export async function enableAuth({ layout }: ClusterUnderLoad): Promise<void> {
     for (const name of ['root', user.name]) await call('RoleAdd', { name });
     await call('UserAdd', user);
     await call('UserGrantRole', { user: user.name, role: user.name });
-    for (const name of ['root', certificateUser]) {
+    for (const name of ['root', storeUser]) {
       await call('UserAdd', { name, options: { noPassword: true } });
       await call('UserGrantRole', { user: name, role: 'root' });
     }

@@ -18,6 +18,7 @@ import {
   wantedFor,
   withClusterFolder,
   storeFlagsOf,
+  storeUser,
 } from '../../cluster/cluster.ts';
 import {
   checkBackupFile,
@@ -47,8 +48,6 @@ export interface RestoreClusterOptions {
 
 const instead = 'Use `etcdutl snapshot restore`, or restore into a new cluster without store.endpoints';
 const unchanged = 'Nothing was changed';
-
-const storeUser = 'kube-apiserver-etcd-client';
 
 function lockedOutText({ replicas, pkiDir }: Layout): string {
   const file = (name: string): string => shellQuote(join(pkiDir, name));

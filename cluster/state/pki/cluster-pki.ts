@@ -13,6 +13,9 @@ import { certificateIn, parsed, readCertificate, readPair, writePair } from './p
 import type { Subject, Validity } from '../../../base/crypto/certificate.ts';
 import type { KeyPair } from '../../../base/crypto/key-pair.ts';
 
+/** The name in the API servers' client certificate. It is their user if the store has authentication enabled. */
+export const storeUser = 'kube-apiserver-etcd-client';
+
 const caDays = 3650;
 
 interface Leaf {
@@ -59,7 +62,7 @@ export function leafCertificatesOf({
     },
     'apiserver-etcd-client': {
       ca: 'etcd-ca',
-      subject: { commonName: 'kube-apiserver-etcd-client', usages: ['client'] },
+      subject: { commonName: storeUser, usages: ['client'] },
     },
     ...Object.fromEntries(
       replicas.map(({ name }): [string, Leaf] => [
