@@ -1,3 +1,4 @@
+import { tryEach } from '../base/try-each.ts';
 import { isConflict, isNotFound } from './api-errors.ts';
 import type { DeleteOptions, KubeObject, ResourceClient } from './types.ts';
 
@@ -16,16 +17,13 @@ export async function deleteByUid<T extends KubeObject>(
   }
 }
 
-/** Deletes the objects in turn until `signal` aborts. Continues after a failure, and throws the first at the end. */
-export async function deleteEach<T extends KubeObject>(
+/** Deletes the objects in turn, even if some deletions fail. Then throws the first error. */
+export const deleteEach = <T extends KubeObject>(
   client: ResourceClient<T>,
   objects: readonly T[],
-  signal: AbortSignal,
-): Promise<void> {
-  const errors: unknown[] = [];
-  for (const object of objects) {
-    signal.throwIfAborted();
-    await deleteByUid(client, object).catch((error: unknown) => errors.push(error));
-  }
-  if (errors.length > 0) throw errors[0];
-}
+  { signal, ...options }: DeleteOptions & { readonly signal?: AbortSignal } = {},
+): Promise<void> =>
+  tryEach(objects, async (object) => {
+    signal?.throwIfAborted();
+    await deleteByUid(client, object, options);
+  });

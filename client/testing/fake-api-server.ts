@@ -20,7 +20,7 @@ interface Request {
 }
 
 /** Lets a test refuse requests: return the error to respond with, or undefined to let the request through. */
-export type Intercept = (method: string, path: string) => FakeStatus | undefined;
+export type Intercept = (method: string, path: string, body: string) => FakeStatus | undefined;
 
 /**
  * A small API server for tests of clients and controllers: list (paged), watch (resumable, 410 after `compact`),
@@ -74,14 +74,14 @@ export class FakeApiServer {
       response.writeHead(code, { 'content-type': 'application/json' }).end(JSON.stringify(body));
     };
     try {
-      const refusal = this.intercept(method, url.pathname);
+      const text = Buffer.concat(chunks).toString();
+      const refusal = this.intercept(method, url.pathname, text);
       if (refusal) throw refusal;
       const discovered = this.#discovery(url.pathname);
       if (discovered) {
         answer(200, discovered);
         return;
       }
-      const text = Buffer.concat(chunks).toString();
       const parsed = this.#route(
         method,
         url,

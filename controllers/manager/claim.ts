@@ -1,5 +1,6 @@
 import type { LabelMatcher } from '../../api/meta/labels.ts';
 import type { OwnerReference } from '../../api/types/meta-v1.ts';
+import { tryEach } from '../../base/try-each.ts';
 import { ifFound, isInvalid } from '../../client/api-errors.ts';
 import { replaceLists } from '../../client/conflicts.ts';
 import { apiVersionOf } from '../../client/resources.ts';
@@ -45,20 +46,17 @@ function claimDecision(
 
 /** Returns the owner's objects. It adopts matching orphans and releases objects that no longer match. */
 export async function claimObjects<T extends KubeObject, O extends KubeObject>(claim: Claim<T, O>): Promise<T[]> {
-  const kept: T[] = [];
-  let ownerChecked: Promise<void> | undefined;
-  for (const object of claim.candidates) {
-    const decision = claimDecision(claim.owner, object, claim.matcher.matches(object.metadata?.labels));
-    if (decision === 'keep') kept.push(object);
-    else if (decision === 'release') await release(claim, object);
-    else if (decision === 'adopt') {
-      // Before the first adoption, get the owner from the API server: the cache may not show its deletion yet.
-      ownerChecked ??= assertOwnerStays(claim.ownerResource, claim.owner);
-      await ownerChecked;
-      const adopted = await adopt(claim, object);
-      if (adopted) kept.push(adopted);
-    }
-  }
+  const decided = Object.groupBy(claim.candidates, (object) =>
+    claimDecision(claim.owner, object, claim.matcher.matches(object.metadata?.labels)),
+  );
+  const { keep: kept = [], adopt: orphans = [], release: strays = [] } = decided;
+  // Before the first adoption, get the owner from the API server: the cache may not show its deletion yet.
+  if (orphans.length > 0) await assertOwnerStays(claim.ownerResource, claim.owner);
+  await tryEach([...strays, ...orphans], async (object) => {
+    if (controllerOf(object)) return release(claim, object);
+    const adopted = await adopt(claim, object);
+    if (adopted) kept.push(adopted);
+  });
   return kept;
 }
 

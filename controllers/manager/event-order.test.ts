@@ -5,6 +5,7 @@ import { KeyObject, webcrypto } from 'node:crypto';
 import t, { type Test } from 'tap';
 import type { Endpoints, Pod } from '../../api/types/core-v1.ts';
 import { silentLog } from '../../base/log.ts';
+import { seededRandom } from '../../base/random.ts';
 import { TestClock } from '../../base/testing/test-clock.ts';
 import { nextTurn } from '../../base/time/slices.ts';
 import * as refs from '../../client/resources.ts';
@@ -59,7 +60,7 @@ function start(test: Test, make: (context: ControllerContext) => Controller, req
   };
   const context = { client: { resource, request }, informers, clock, log: silentLog, settings: defaultSettings };
   const recorder = () => ({ event: (...parts: unknown[]) => messages.push(parts.at(-1)) });
-  const controller = make({ ...context, recorder } as unknown as ControllerContext);
+  const controller = make({ ...context, recorder, random: seededRandom(1) } as unknown as ControllerContext);
   controller.start();
   test.teardown(() => controller.stop());
   return {

@@ -1,7 +1,8 @@
 import { serviceNameLabel } from '../../api/meta/annotations.ts';
 import type { EndpointSlice } from '../../api/types/discovery-v1.ts';
+import { tryEach } from '../../base/try-each.ts';
 import { isNamespaceTerminating } from '../../client/api-errors.ts';
-import { deleteByUid } from '../../client/delete-by-uid.ts';
+import { deleteEach } from '../../client/delete-by-uid.ts';
 import { endpointSlices } from '../../client/resources.ts';
 import { controllerOf, type Informer, type KubeObject, type ResourceClient } from '../../client/types.ts';
 import { splitKey, type ControllerContext } from './controller-context.ts';
@@ -75,7 +76,7 @@ export class ManagedSlices implements Source {
 
   async removeAll(key: string, isRemoved: (slice: EndpointSlice) => unknown = () => true): Promise<void> {
     this.#expectations.forget(key);
-    for (const slice of this.of(key).filter(isRemoved)) await deleteByUid(this.#client, slice);
+    await deleteEach(this.#client, this.of(key).filter(isRemoved));
   }
 
   /**
@@ -88,12 +89,12 @@ export class ManagedSlices implements Source {
     this.#expectations.expect(key, create.length, removedUids);
     let created = 0;
     try {
-      for (const slice of plan.update) await this.#client.update(slice);
+      await tryEach(plan.update, (slice) => this.#client.update(slice));
       for (const slice of create) {
         await this.#client.create(slice, splitKey(key).namespace);
         created++;
       }
-      for (const slice of plan.remove) await deleteByUid(this.#client, slice);
+      await deleteEach(this.#client, plan.remove);
     } catch (error) {
       // Keep waiting for the slices that we did create, or the retry would create them again.
       this.#expectations.creationObserved(key, create.length - created);

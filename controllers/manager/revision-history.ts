@@ -3,7 +3,7 @@ import { semanticEqual, specEqual } from '../../api/meta/deep-equal.ts';
 import type { ControllerRevision } from '../../api/types/apps-v1.ts';
 import type { PodTemplateSpec } from '../../api/types/core-v1.ts';
 import { ifFound, isAlreadyExists } from '../../client/api-errors.ts';
-import { deleteByUid } from '../../client/delete-by-uid.ts';
+import { deleteEach } from '../../client/delete-by-uid.ts';
 import { controllerRevisions } from '../../client/resources.ts';
 import type { Informer, KubeObject, ResourceClient, ResourceRef } from '../../client/types.ts';
 import { claimObjects, controllerRef } from './claim.ts';
@@ -156,6 +156,6 @@ export class RevisionHistory<O extends RevisionedOwner> {
     revisions: readonly ControllerRevision[],
     isLive: (revision: ControllerRevision) => boolean,
   ): Promise<void> {
-    for (const revision of surplusRevisions(owner, revisions, isLive)) await deleteByUid(this.#client, revision);
+    await deleteEach(this.#client, surplusRevisions(owner, revisions, isLive));
   }
 }

@@ -126,7 +126,7 @@ void t.test('a node stays ready while the renewal of its Lease is missing from t
   store.create(leases, 'kube-node-lease', lease);
   const { intercept } = server;
   server.intercept = (method, path) =>
-    path.endsWith('/leases/unreadable') ? new FakeStatus(500, 'InternalError', 'corrupt') : intercept(method, path);
+    path.endsWith('/leases/unreadable') ? new FakeStatus(500, 'InternalError', 'corrupt') : intercept(method, path, '');
   for (const name of ['unreadable', 'alive', 'dead'])
     create(nodes, { metadata: { name }, status: { conditions: [{ type: 'Ready', status: 'True' }] } });
   const node = (name: string): Node => store.get(nodes, '', name);
@@ -185,7 +185,7 @@ void t.test('an EndpointSlice is not created again because a later write fails',
   server.intercept = (method, path) =>
     method === 'POST' && path.endsWith('/endpointslices') && ++creations === 2
       ? new FakeStatus(500, 'InternalError', 'not now')
-      : frozen(method, path);
+      : frozen(method, path, '');
   create(services, { metadata: { name: 'web' }, spec: { selector: { app: 'web' }, ipFamilies: ['IPv4', 'IPv6'] } });
   await eventually('the second creation fails', () => creations >= 2);
   await sleep(1500);

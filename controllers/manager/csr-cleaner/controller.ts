@@ -25,6 +25,6 @@ export function csrCleanerController(context: ControllerContext): Controller {
     const outdated = requests
       .list()
       .filter((request) => isOutdated(request, hasExpired(request, clock), clock.nowMs()));
-    return deleteEach(client.resource(certificateSigningRequests), outdated, signal);
+    return deleteEach(client.resource(certificateSigningRequests), outdated, { signal });
   });
 }

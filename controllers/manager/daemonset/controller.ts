@@ -3,6 +3,7 @@ import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import type { DaemonSet, DaemonSetStatus } from '../../../api/types/apps-v1.ts';
 import type { Node, Pod } from '../../../api/types/core-v1.ts';
 import { elapsedMs, type Clock } from '../../../base/clock.ts';
+import type { Random } from '../../../base/random.ts';
 import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import { overwriteStatus } from '../../../client/conflicts.ts';
 import type { EventRecorder } from '../../../client/events.ts';
@@ -49,6 +50,7 @@ export function daemonSetController(context: ControllerContext): Controller {
 class Daemons {
   readonly owned: OwnedPods<DaemonSet>;
   readonly #clock: Clock;
+  readonly #random: Random;
   readonly #nodes: Lister<Node>;
   readonly #setClient: ResourceClient<DaemonSet>;
   readonly #recorder: EventRecorder;
@@ -60,6 +62,7 @@ class Daemons {
   constructor(context: ControllerContext) {
     const { client, clock, informers } = context;
     this.#clock = clock;
+    this.#random = context.random;
     this.#nodes = informers.informer(nodes).lister;
     this.#setClient = client.resource(daemonSets);
     this.#recorder = context.recorder('daemonset-controller');
@@ -101,7 +104,10 @@ class Daemons {
       if (waitMs > 0) this.owned.wakeAfter(set, waitMs);
       return waitMs === 0;
     });
-    const wanted = plan.create.slice(0, podsPerSyncMax).map((node) => daemonPod(set, node, hash));
+    // A refused pod ends the creations, so start at a random node. Otherwise one node could block all later ones.
+    const first = this.#random.below(plan.create.length);
+    const inOrder = [...plan.create.slice(first), ...plan.create.slice(0, first)];
+    const wanted = inOrder.slice(0, podsPerSyncMax).map((node) => daemonPod(set, node, hash));
     await this.owned.change(set, wanted, doomed.slice(0, podsPerSyncMax));
   }
 

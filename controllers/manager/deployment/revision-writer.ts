@@ -4,7 +4,7 @@ import type { Deployment, DeploymentStatus, ReplicaSet } from '../../../api/type
 import { semanticEqual, specEqual } from '../../../api/meta/deep-equal.ts';
 import { isAlreadyExists, isNamespaceTerminating, messageOf } from '../../../client/api-errors.ts';
 import { overwriteStatus } from '../../../client/conflicts.ts';
-import { deleteByUid } from '../../../client/delete-by-uid.ts';
+import { deleteEach } from '../../../client/delete-by-uid.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { deployments } from '../../../client/resources.ts';
 import { type ResourceClient } from '../../../client/types.ts';
@@ -83,8 +83,7 @@ export class RevisionWriter {
 
   /** Deletes ReplicaSets beyond the history limit. */
   async cleanup(deployment: Deployment, old: readonly ReplicaSet[]): Promise<void> {
-    for (const set of planCleanup(deployment, old))
-      await deleteByUid(this.#sets, set, { propagationPolicy: 'Background' });
+    await deleteEach(this.#sets, planCleanup(deployment, old), { propagationPolicy: 'Background' });
   }
 
   /** Throws a conflict if the spec has changed, because the rest of the sync would mix the old and the new one. */

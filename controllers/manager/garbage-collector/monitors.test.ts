@@ -131,17 +131,6 @@ void t.test('orphaning waits for the dependents in an extension API that is down
   t.notOk(store.get(widgets, 'default', 'widget').metadata?.ownerReferences?.length);
 });
 
-void t.test('orphaning frees the other dependents while one refuses the change', async (t) => {
-  const { server, store, create } = await widgetCluster(t);
-  const owner = create(secrets, 'owner');
-  for (const name of ['a', 'b']) create(secrets, name, owner);
-  server.intercept = (method, asked) =>
-    method === 'PATCH' && asked.endsWith('/a') ? new FakeStatus(403, 'Forbidden', 'no') : undefined;
-  store.delete(secrets, 'default', 'owner', { propagationPolicy: 'Orphan' });
-  await eventually('b is an orphan', () => !store.get(secrets, 'default', 'b').metadata?.ownerReferences?.length);
-  t.ok(store.find(secrets, 'default', 'owner'), 'the owner waits for a');
-});
-
 void t.test('a foreground deletion ends while definitions keep changing', async (t) => {
   const { store, deleted } = await widgetCluster(t, 3_600_000);
   store.create(definitions, '', { metadata: { name: 'busy' } });

@@ -14,6 +14,6 @@ export function podCertificateCleanerController(context: ControllerContext): Con
   return periodicController(context, periodMs, (signal) => {
     const cutoffMs = clock.nowMs() - ageMsMax;
     const old = requests.list().filter(({ metadata }) => Date.parse(metadata?.creationTimestamp ?? '') <= cutoffMs);
-    return deleteEach(client.resource(podCertificateRequests), old, signal);
+    return deleteEach(client.resource(podCertificateRequests), old, { signal });
   });
 }

@@ -3,6 +3,7 @@ import type { ControllerRevision, StatefulSet, StatefulSetStatus } from '../../.
 import type { PersistentVolumeClaim, Pod } from '../../../api/types/core-v1.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { CorrectTime } from '../../../base/time/stored-times.ts';
+import { tryEach } from '../../../base/try-each.ts';
 import { ifFound, isAlreadyExists, isConflict, messageOf } from '../../../client/api-errors.ts';
 import { overwriteStatus } from '../../../client/conflicts.ts';
 import type { EventRecorder } from '../../../client/events.ts';
@@ -101,12 +102,7 @@ class Members {
     // The garbage collector may be orphaning a deleted set's claims. If we made the set their owner again, the claims
     // would be deleted with the set.
     const kept = set.metadata?.deletionTimestamp ? [] : pods;
-    let memberError: unknown;
-    try {
-      for (const pod of kept) await this.#keepMember(set, pod);
-    } catch (error) {
-      memberError = error;
-    }
+    const memberError = await tryEach(kept, (pod) => this.#keepMember(set, pod)).catch((error: unknown) => error);
     // Write the status after the claims: once it confirms a new retention policy, a client may delete the set.
     await this.#writeStatus(set, statefulSetStatus(view, collisionCount));
     if (set.metadata?.deletionTimestamp) return;
