@@ -7,7 +7,7 @@ import { setAtPath } from '../api/crd/scale-paths.ts';
 import { namedAttribute } from '../api/kinds/resource/partition-attribute.ts';
 import { applyJsonPatch } from '../api/patch/json-patch.ts';
 import type { Pod, PodSpec } from '../api/types/core-v1.ts';
-import { replaceContents } from '../apiserver/admission/matching.ts';
+import { replaceContents } from '../apiserver/admission/request-versions.ts';
 import { messageOf } from '../base/message-of.ts';
 import { seededRandom } from '../base/random.ts';
 import { parseInitialCluster } from '../cli/etcd/member-settings.ts';

@@ -26,7 +26,8 @@ function mergeMaps(left: unknown, right: unknown, schema: MapSchema, leaf: unkno
   let isChanged = false;
   const add = (key: string, ofLeft: unknown, ofRight: unknown): void => {
     const own = valueSchema(schema, key);
-    const value = own && mergeValues(ofLeft, ofRight, own);
+    // an object that was converted for an admission policy may have fields of another version
+    const value = own ? mergeValues(ofLeft, ofRight, own) : ofLeft;
     if (value !== undefined) setOwn(merged, key, value);
     isChanged ||= value === undefined || value !== ofLeft;
   };

@@ -32,9 +32,6 @@ class Pending {
   }
 }
 
-/** the maximum number of authorization checks per request. The cost limit allows only a few in each expression */
-const checksMax = 64;
-
 const infoOf = (check: Check): RequestInfo => {
   if ('path' in check) return nonResourceRequest(check.verb, check.path);
   const { serviceAccount: _, ...attributes } = check;
@@ -50,7 +47,7 @@ const userOf = (check: Check, user: User): User => {
   };
 };
 
-/** Caches the authorizer's decisions for one request. */
+/** Caches the authorizer's decisions for one request. The cost limit allows only a few checks in each evaluation. */
 export class Authorization {
   readonly #authorizer: Authorizer;
   readonly #user: User;
@@ -66,7 +63,6 @@ export class Authorization {
     const key = JSON.stringify(check);
     const known = this.#answers.get(key);
     if (known !== undefined) return known;
-    if (this.#answers.size >= checksMax) throw new EvaluationError(`more than ${checksMax} authorization checks`);
     throw new Pending(this.#ask(key, check));
   };
 

@@ -1,6 +1,4 @@
 /** Matches requests against the rules, selectors and match policies of webhooks and admission policies. */
-import { setOwn } from '../../api/meta/clone.ts';
-import { apiVersionOf } from '../../api/schema/schema.ts';
 import { matcherOfSelector } from '../../api/meta/labels.ts';
 import { newNotFound } from '../../api/meta/status.ts';
 import type {
@@ -126,24 +124,4 @@ export const matchResources = async (
   const entry = rules.length === 0 ? request.entry : matchRules(rules, match.matchPolicy, request);
   if (entry === undefined) return undefined;
   return (await selectorsMatch(match, request, store)) ? entry : undefined;
-};
-
-/** Converts an object to another API version. Throws a StatusError if a conversion webhook fails. */
-export const inVersion = async (object: KubeObject, from: ResourceEntry, to: ResourceEntry): Promise<KubeObject> => {
-  // a Scale is the same for all versions
-  if (from === to || object.apiVersion !== apiVersionOf(from.info)) return object;
-  if (to.custom !== undefined) {
-    const converted = await to.custom.codec.toVersion(object, apiVersionOf(to.info));
-    to.custom.kind.prune(converted);
-    return converted;
-  }
-  const stored = from.conversion === undefined ? object : from.conversion.toStored(object);
-  return to.conversion === undefined ? stored : to.conversion.fromStored(stored);
-};
-
-/** Overwrites `target` in place with the content of `next`, because other code has references to `target`. */
-export const replaceContents = (target: KubeObject, next: KubeObject): void => {
-  if (target === next) return;
-  for (const key of Object.keys(target)) delete target[key];
-  for (const key of Object.keys(next)) setOwn(target, key, next[key]);
 };

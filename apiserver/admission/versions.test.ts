@@ -163,3 +163,54 @@ for (const sort of ['validating', 'mutating']) {
     t.equal((await server.admin.request('GET', `/apis/${group}/v2/crontabs`)).status, 404);
   });
 }
+
+const addLabel = `[JSONPatch{op: 'add', path: '/metadata/labels', value: {'seen': 'yes'}}]`;
+const patching = (...expressions: string[]): object => ({
+  reinvocationPolicy: 'Never',
+  mutations: expressions.map((expression) =>
+    expression.startsWith('[')
+      ? { patchType: 'JSONPatch', jsonPatch: { expression } }
+      : { patchType: 'ApplyConfiguration', applyConfiguration: { expression } },
+  ),
+});
+
+for (const mutation of [addLabel, `Object{metadata: Object.metadata{labels: {'seen': 'yes'}}}`]) {
+  void t.test(`a mutation in another version keeps the fields that it does not know: ${mutation}`, async (t) => {
+    const { installPolicy, tryCronTab, hooks } = await start(t);
+    hooks.at('/convert', ({ request }) => ({
+      result: { status: 'Success' },
+      convertedObjects: (request['objects'] as object[]).map((one) => ({
+        ...one,
+        apiVersion: request['desiredAPIVersion'],
+      })),
+    }));
+    await installPolicy('mutating', { matchConstraints: { resourceRules: [v2Rule] }, ...patching(mutation) });
+    t.match((await until(tryCronTab, ({ text }) => text.includes('seen'))).json, { spec: { image: 'i' } });
+  });
+}
+
+void t.test('a mutation sees what the previous one wrote, although a conversion would lose it', async (t) => {
+  const { installPolicy, tryCronTab } = await start(t);
+  const write = `[JSONPatch{op: 'add', path: '/spec/note', value: 'seen'}]`;
+  const read = `[JSONPatch{op: 'add', path: '/spec/picture', value: object.spec.note}]`;
+  await installPolicy('mutating', { matchConstraints: { resourceRules: [v2Rule] }, ...patching(write, read) });
+  t.match((await until(tryCronTab, ({ text }) => !text.includes('"image":"i"'))).json, { spec: { image: 'seen' } });
+});
+
+void t.test('a policy finds its parameters while their definition changes', async (t) => {
+  const { server, create, post, cronTab, installPolicy } = await start(t);
+  await create(cronTabsPath, cronTab);
+  const resourceRules = [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['secrets'] }];
+  const paramKind = { apiVersion: `${group}/v2`, kind: 'CronTab' };
+  const spec = { paramKind, matchConstraints: { resourceRules }, ...showing('validating', 'params.spec.picture') };
+  await installPolicy('validating', spec, { paramRef: { selector: {}, parameterNotFoundAction: 'Deny' } });
+  const ask = () => post('/api/v1/namespaces/default/secrets?dryRun=All', { metadata: { name: 'a' } });
+  await until(ask, ({ text }) => text.includes('saw i'));
+  for (let round = 0; round < 5; round++) {
+    const body = [{ op: 'add', path: '/spec/versions/0/schema/openAPIV3Schema/description', value: `${round}` }];
+    const headers = { 'content-type': 'application/json-patch+json' };
+    const changed = await server.admin.request('PATCH', `${definitionsPath}/crontabs.${group}`, { body, headers });
+    t.equal(changed.status, 200);
+    for (let i = 0; i < 5; i++) t.match((await ask()).text, /saw i/);
+  }
+});

@@ -61,14 +61,14 @@ export async function createObject(
     const checked = isLarge(write) ? await checkLarge(write, named) : undefined;
     const complete = checked?.object ?? normalized(entry, named);
     if (checked === undefined) validateNew(entry, complete, features, await entry.checkNew?.(complete));
+    const name = complete.metadata?.name ?? '';
     const made = await store(write, complete, async (allocated) => {
       for (const warning of checked?.warnings ?? entry.warnings?.(complete, undefined) ?? []) write.warn(warning);
       for (const warning of loadWarnings(complete.metadata)) write.warn(warning);
-      await services.admission.validate({ ...admitted, object: allocated });
+      await services.admission.validate({ ...admitted, name: admitted.name || name, object: allocated });
       if (!dryRun) checkUnstored(resourceVersion);
     });
     if (made !== undefined) return made;
-    const name = complete.metadata?.name ?? '';
     if (generateName === '') throw newAlreadyExists(groupResourceOf(entry), name);
     if (attempt === generateTriesMax) throw newGenerateNameConflict(groupResourceOf(entry), name, 1);
   }

@@ -61,8 +61,7 @@ export class InternalObjectStore implements ObjectStore {
     const entry = this.#find(group, resource, version);
     if (entry === undefined) return [];
     const { prefix, store } = this.#services().storageOf(entry);
-    // do not wait for a custom resource, because its conversion webhook may be down for good
-    if (!store.cache.ready && entry.custom === undefined) await store.cache.waitFor(0, fillTimeoutMs);
+    if (!store.cache.ready) await store.cache.waitFor(0, fillTimeoutMs);
     const cache = filled(store.cache, entry);
     const { changes } = cache;
     let known = this.#lists.get(entry);

@@ -4,17 +4,16 @@ import type {
   MutatingAdmissionPolicy,
   MutatingAdmissionPolicyBinding,
 } from '../../../api/types/admissionregistration-v1.ts';
-import { fillDefaults } from '../../objects/object-preparation.ts';
 import type { Authorizer } from '../../authorization/authorizer.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../../objects/admission-plugin.ts';
 import { refusal } from '../admission.ts';
 import { Authorization, type Subject } from '../evaluation.ts';
 import type { HookSource } from '../manifests/with-manifests.ts';
-import { inVersion, replaceContents } from '../matching.ts';
+import { RequestVersions } from '../request-versions.ts';
 import { hooksFor, nameOf, type Hook, type Invocation } from './invocations.ts';
 import { compileMutatingPolicy, conditionsOf, mutateOnce } from './mutating-program.ts';
-import { namespaceFor, subjectOf } from './policy-subject.ts';
+import { namespaceFor } from './policy-subject.ts';
 
 type Policy = MutatingAdmissionPolicy & KubeObject;
 type Binding = MutatingAdmissionPolicyBinding & KubeObject;
@@ -44,6 +43,7 @@ const policyRefusal = (request: AdmissionRequest, problems: readonly Problem[]):
 
 /** Runs a policy with one binding and parameter. Returns an error message, or ''. */
 const invoke = async (
+  versions: RequestVersions,
   first: Subject,
   authorization: Authorization,
   { policy, binding }: Invocation<Policy, Binding>,
@@ -59,15 +59,13 @@ const invoke = async (
   if (policy.spec?.reinvocationPolicy === 'IfNeeded') request.reinvocation?.mayRunAgain(pluginName, key);
   let problem = '';
   for (const mutation of program.mutations) {
-    const latest = await subjectOf(request, shown, namespace, authorization);
+    const latest = await versions.subject(shown, namespace, authorization);
     const result = await authorization.settle(() => mutateOnce(program, mutation, latest, param));
     if ('error' in result) {
       problem ||= result.error;
       continue;
     }
-    const next = await inVersion(result.object, shown, request.entry);
-    if (next.kind === request.entry.info.kind) fillDefaults(request.entry, next);
-    replaceContents(request.object, next);
+    await versions.replace(shown, result.object);
     // As in Kubernetes, each mutation counts as a change, so an `IfNeeded` policy triggers its own second run.
     request.reinvocation?.changed(pluginName);
   }
@@ -88,6 +86,7 @@ export const mutatingAdmissionPolicy = (hooksOf: HookSource, authorizer: Authori
     request.reinvocation?.begins(pluginName, request.object);
     const namespace = await namespaceFor(request, store);
     const authorization = new Authorization(authorizer, request.user);
+    const versions = new RequestVersions(request);
     const problems: Problem[] = [];
     const note = (policy: Policy, binding: Binding | undefined, message: string, reason: string): void => {
       if (policy.spec?.failurePolicy !== 'Ignore')
@@ -99,11 +98,13 @@ export const mutatingAdmissionPolicy = (hooksOf: HookSource, authorizer: Authori
         continue;
       }
       for (const param of hook.params) {
-        const subject = await subjectOf(request, hook.shown, namespace, authorization).catch((error: unknown) =>
-          note(hook.policy, undefined, `failed to configure policy: ${messageOf(error)}`, ''),
-        );
+        const subject = await versions
+          .subject(hook.shown, namespace, authorization)
+          .catch((error: unknown) =>
+            note(hook.policy, undefined, `failed to configure policy: ${messageOf(error)}`, ''),
+          );
         if (subject === undefined) break;
-        const problem = await invoke(subject, authorization, hook, param);
+        const problem = await invoke(versions, subject, authorization, hook, param);
         if (problem !== '') note(hook.policy, hook.binding, problem, 'Invalid');
       }
     }

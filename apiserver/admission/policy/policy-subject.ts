@@ -4,12 +4,11 @@ import { fromJson } from '../../../api/cel/json-values.ts';
 import type { Variable } from '../../../api/types/admissionregistration-v1.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import type { ObjectStore } from '../../objects/object-store.ts';
-import type { ResourceEntry } from '../../registry/resource-entry.ts';
 import { VariableTypes, type Expression } from '../../../api/cel/admission-environment.ts';
 import type { Budget } from '../expression-budget.ts';
 import type { AdmissionRequest } from '../../objects/admission-plugin.ts';
-import { Activation, type Authorization, PolicyVariables, type Subject } from '../evaluation.ts';
-import { inVersion, isNamespaceObject } from '../matching.ts';
+import { Activation, PolicyVariables, type Subject } from '../evaluation.ts';
+import { isNamespaceObject } from '../matching.ts';
 
 /** Compiles `variables`. Each can use the previous ones. */
 export const compileVariables = (
@@ -29,21 +28,6 @@ export const namespaceFor = async (request: AdmissionRequest, store: ObjectStore
   if (found === undefined) throw newNotFound({ group: '', resource: 'namespaces' }, request.namespace);
   return found;
 };
-
-/** Returns the request as a policy or webhook sees it: with its objects in the API version that matched (`shown`). */
-export const subjectOf = async (
-  request: AdmissionRequest,
-  shown: ResourceEntry,
-  namespace: KubeObject | undefined,
-  authorization: Authorization | undefined,
-): Promise<Subject> => ({
-  request,
-  shown,
-  object: request.object && (await inVersion(request.object, request.entry, shown)),
-  old: request.old && (await inVersion(request.old, request.entry, shown)),
-  namespace,
-  authorization,
-});
 
 /** Returns a function that looks up the CEL variables of a policy's expressions by name. */
 export const policyLookup = (

@@ -10,8 +10,9 @@ import type { AdmissionPlugin, AdmissionRequest } from '../../objects/admission-
 import { refusal } from '../admission.ts';
 import { Authorization } from '../evaluation.ts';
 import type { HookSource } from '../manifests/with-manifests.ts';
+import { RequestVersions } from '../request-versions.ts';
 import { hooksFor, nameOf, type Hook, type Invocation } from './invocations.ts';
-import { namespaceFor, subjectOf } from './policy-subject.ts';
+import { namespaceFor } from './policy-subject.ts';
 import { compileValidatingPolicy, validateOnce, type Verdict } from './validating-program.ts';
 
 type Policy = ValidatingAdmissionPolicy & KubeObject;
@@ -125,6 +126,7 @@ export const validatingAdmissionPolicy = (hooksOf: HookSource, authorizer: Autho
     );
     if (hooks.length === 0) return;
     const outcome = new Outcome(request);
+    const versions = new RequestVersions(request);
     const authorization = new Authorization(authorizer, request.user);
     const namespace = await namespaceFor(request, store);
     for (const hook of hooks) {
@@ -133,9 +135,11 @@ export const validatingAdmissionPolicy = (hooksOf: HookSource, authorizer: Autho
         continue;
       }
       const program = compileValidatingPolicy(hook.policy);
-      const subject = await subjectOf(request, hook.shown, namespace, authorization).catch((error: unknown) =>
-        outcome.cannotRun(hook, `failed to configure binding: failed to convert object version: ${messageOf(error)}`),
-      );
+      const subject = await versions
+        .subject(hook.shown, namespace, authorization)
+        .catch((error: unknown) =>
+          outcome.cannotRun(hook, `failed to configure binding: failed to convert object version: ${messageOf(error)}`),
+        );
       if (subject === undefined) continue;
       for (const param of hook.params) {
         outcome.add(hook, await authorization.settle(() => validateOnce(program, subject, param)));

@@ -2,14 +2,13 @@ import { specEqual } from '../../../api/meta/deep-equal.ts';
 import { newInternalError } from '../../../api/meta/status.ts';
 import { applyJsonPatch } from '../../../api/patch/json-patch.ts';
 import type { MutatingWebhook } from '../../../api/types/admissionregistration-v1.ts';
-import { fillDefaults } from '../../objects/object-preparation.ts';
 import type { Authorizer } from '../../authorization/authorizer.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../../objects/admission-plugin.ts';
 import { checkedObject } from '../checked-object.ts';
 import { Authorization, type Subject } from '../evaluation.ts';
 import type { HookSource } from '../manifests/with-manifests.ts';
-import { inVersion, replaceContents } from '../matching.ts';
+import { RequestVersions } from '../request-versions.ts';
 import { shouldCall, webhooksOf, type Hook } from './webhook-hooks.ts';
 import { invokeWebhook, type WebhookServices } from './webhook-invocation.ts';
 
@@ -17,22 +16,21 @@ const pluginName = 'MutatingAdmissionWebhook';
 
 /** Applies the patch to the object; returns true if that changed anything. */
 const applyPatch = async (
-  { request, shown, object: current }: Subject,
+  versions: RequestVersions,
+  { shown, object: current }: Subject,
   webhook: string,
   patch: readonly unknown[],
 ): Promise<boolean> => {
   if (patch.length === 0) return false;
-  const { object, entry } = request;
-  if (object === undefined || current === undefined) {
+  if (current === undefined) {
     const why = 'attempted to modify the object, which is not supported for this operation';
     throw newInternalError(`admission webhook ${JSON.stringify(webhook)} ${why}`);
   }
   const patched = applyJsonPatch(current, patch, newInternalError) as KubeObject;
   const next = checkedObject(patched, current, 'Ignore', newInternalError);
-  if (current.kind === shown.info.kind) fillDefaults(shown, next); // a subresource may have another kind, such as Scale
-  const changed = !specEqual(current, next);
-  replaceContents(object, await inVersion(next, shown, entry));
-  return changed;
+  const before = { ...current }; // `current` may be the request's object, which the next line overwrites
+  await versions.replace(shown, next);
+  return !specEqual(before, next);
 };
 
 const auditPrefix = 'mutation.webhook.admission.k8s.io/';
@@ -63,15 +61,16 @@ export const mutatingAdmissionWebhook = (
     if (store === undefined) return;
     const hooks = await webhooksOf<MutatingWebhook>('mutatingwebhookconfigurations', store);
     if (hooks.length === 0) return;
+    const versions = new RequestVersions(request);
     const { reinvocation } = request;
     reinvocation?.begins(pluginName, request.object);
     for (const hook of hooks) {
       const { webhook } = hook;
-      const subject = await shouldCall(webhook, request, store, new Authorization(authorizer, request.user));
+      const subject = await shouldCall(webhook, versions, store, new Authorization(authorizer, request.user));
       const key = `${pluginName}/${hook.key}`;
       if (subject === undefined || reinvocation?.skips(key)) continue;
       const patch = await invokeWebhook(webhook, subject, services, 'admit');
-      const changed = patch !== undefined && (await applyPatch(subject, webhook.name, patch));
+      const changed = patch !== undefined && (await applyPatch(versions, subject, webhook.name, patch));
       annotate(request, hook, changed, patch === undefined);
       if (changed) reinvocation?.changed(pluginName);
       if (webhook.reinvocationPolicy === 'IfNeeded') reinvocation?.mayRunAgain(pluginName, key);

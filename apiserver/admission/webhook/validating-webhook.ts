@@ -3,6 +3,7 @@ import type { Authorizer } from '../../authorization/authorizer.ts';
 import type { AdmissionPlugin } from '../../objects/admission-plugin.ts';
 import { Authorization, type Subject } from '../evaluation.ts';
 import type { HookSource } from '../manifests/with-manifests.ts';
+import { RequestVersions } from '../request-versions.ts';
 import { shouldCall, webhooksOf, type Hook } from './webhook-hooks.ts';
 import { invokeWebhook, type WebhookServices } from './webhook-invocation.ts';
 
@@ -22,9 +23,10 @@ export const validatingAdmissionWebhook = (
     const hooks = await webhooksOf<ValidatingWebhook>('validatingwebhookconfigurations', store);
     if (hooks.length === 0) return;
     const authorization = new Authorization(authorizer, request.user);
+    const versions = new RequestVersions(request);
     const calls: { hook: Hook<ValidatingWebhook>; subject: Subject }[] = [];
     for (const hook of hooks) {
-      const subject = await shouldCall(hook.webhook, request, store, authorization);
+      const subject = await shouldCall(hook.webhook, versions, store, authorization);
       if (subject !== undefined) calls.push({ hook, subject });
     }
     const outcomes = await Promise.allSettled(

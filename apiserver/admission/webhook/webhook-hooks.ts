@@ -11,11 +11,10 @@ import { newForbidden, newInternalError } from '../../../api/meta/status.ts';
 import { groupResourceOf } from '../../registry/resource-names.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import type { ObjectStore } from '../../objects/object-store.ts';
-import type { AdmissionRequest } from '../../objects/admission-plugin.ts';
 import { Activation, type Authorization, type Subject } from '../evaluation.ts';
 import { compileConditions, conditionsHold, type CompiledConditions } from '../match-conditions.ts';
 import { matchRules, selectorsMatch } from '../matching.ts';
-import { subjectOf } from '../policy/policy-subject.ts';
+import type { RequestVersions } from '../request-versions.ts';
 
 export type Webhook = MutatingWebhook | ValidatingWebhook;
 
@@ -73,15 +72,16 @@ const conditionsMatch = async (webhook: Webhook, subject: Subject, authorization
  */
 export const shouldCall = async (
   webhook: Webhook,
-  request: AdmissionRequest,
+  versions: RequestVersions,
   store: ObjectStore,
   authorization: Authorization,
 ): Promise<Subject | undefined> => {
+  const { request } = versions;
   const shown = matchRules(webhook.rules ?? [], webhook.matchPolicy, request);
   if (shown === undefined) return undefined;
   if (!(await selectorsMatch(webhook, request, store))) return undefined;
   // A failed conversion is not a failure of this webhook, so its failurePolicy does not apply.
-  const subject = await subjectOf(request, shown, undefined, authorization).catch((error: unknown) => {
+  const subject = await versions.subject(shown, undefined, authorization).catch((error: unknown) => {
     throw newInternalError(messageOf(error));
   });
   return (await conditionsMatch(webhook, subject, authorization)) ? subject : undefined;
