@@ -24,7 +24,10 @@ void t.test('kuorum chaos kills and restarts a running cluster’s leader while 
   const faultTexts = texts('fault').filter((text) => !text.includes('cut short'));
   t.strictSame(faultTexts, ['kill replica-1 (leader)', 'replica-1 is back']);
   t.strictSame(texts('command'), [`<${cluster.kubeconfig}>`]);
-  t.strictSame(problems, ['sh ended with exit code 3']);
+  t.strictSame(
+    problems.filter((text) => !text.includes('nothing was tested')),
+    ['sh ended with exit code 3'],
+  );
   t.match(readFileSync(join(report, 'report.html'), 'utf8'), 'kubeconfig&gt;');
   t.ok(existsSync(join(report, 'recording.tgz')));
   t.equal((await cluster.status()).replicas[0]?.state, 'running');

@@ -17,6 +17,7 @@ import {
   ensurePki,
   knownComponent,
   onReservedPorts,
+  removeMerged,
   runningComponents,
   withChoices,
   withClusterLock,
@@ -286,6 +287,7 @@ class HostedCluster implements HostCalls {
     await (kept !== undefined && hasCluster(kept) ? withClusterLock(kept, stop).catch(stop) : stop());
     await this.#network?.close();
     if (!this.#isTemporary || this.#layout === undefined) return;
+    for (const problem of await removeMerged(this.#layout)) warn(problem);
     await this.#processes?.delete();
     rmSync(this.#layout.dataDir, { recursive: true, force: true, maxRetries: 3 });
   }

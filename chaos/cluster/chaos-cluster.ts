@@ -12,6 +12,7 @@ import {
   onReservedPorts,
   withChoices,
   refuseRemovedReplica,
+  removeMerged,
 } from '../../cluster/cluster.ts';
 import type { Plan, RunState } from '../../cluster/cluster.ts';
 import { componentsOf, layoutOf, parseClusterConfig, requireOwnStore, plainName } from '../../cluster/files.ts';
@@ -353,6 +354,7 @@ export class ChaosCluster {
 
   /** Deletes the data. */
   async remove(): Promise<void> {
+    await removeMerged(this.layout);
     await this.#cluster.delete();
     rmSync(this.layout.dataDir, { recursive: true, force: true, maxRetries: 3 });
   }

@@ -5,6 +5,7 @@ import { linkedAbort } from '../../base/abort.ts';
 import { sleep } from '../../base/clock.ts';
 import { startError } from '../../base/system/check-command.ts';
 import { processStateOf } from '../../base/system/process-table.ts';
+import { environmentFor } from '../../cluster/files.ts';
 import { descendantsOf } from '../cluster/process-tree.ts';
 import type { Run } from '../run.ts';
 import { secondsText, until } from '../waits.ts';
@@ -77,7 +78,7 @@ export function runProgram([program = '', ...args]: readonly string[], options: 
  * lines of its output.
  */
 export async function runScript(
-  { env, scenario, signal }: Run,
+  { env: inherited, cluster, scenario, signal }: Run,
   script: string,
   timeoutMs: number,
   onLine: (line: string) => void,
@@ -89,6 +90,7 @@ export async function runScript(
     if (line.trim() !== '') last = [...last, line].slice(-lastLinesMax);
     onLine(line);
   };
+  const env = { ...inherited, ...environmentFor(cluster.layout.kubeconfig, scenario.folder) };
   const options = { env, cwd: scenario.folder, input: 'ignore', signal: controller.signal, onLine: keep } as const;
   const code = await runProgram(['sh', '-ec', script], options);
   clearTimeout(timer);

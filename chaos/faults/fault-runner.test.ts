@@ -6,10 +6,9 @@ import { drawSchedule } from '../scenario/schedule.ts';
 import { parseScenario } from '../scenario/read-scenario.ts';
 import { requiredFaults } from '../scenario/scenario.ts';
 import { FaultRunner } from './fault-runner.ts';
-import type { FaultRecord } from './fault-record.ts';
 
 /** Runs a scenario of pauses on a fake replica. The user's command ends as pause number `last` begins. */
-async function recordsOf(text: string, name: string, last: number, seed = 1): Promise<FaultRecord[]> {
+async function runPauses(text: string, name: string, last: number, seed = 1): Promise<FaultRunner> {
   const scenario = parseScenario(text, name, '.');
   const over = new AbortController();
   let count = 0;
@@ -27,7 +26,7 @@ async function recordsOf(text: string, name: string, last: number, seed = 1): Pr
   };
   const runner = new FaultRunner(run as unknown as Run, { required: requiredFaults(scenario), signal: over.signal });
   await runner.run(drawSchedule(scenario, 1, seededRandom(seed)), 0, Infinity);
-  return runner.records;
+  return runner;
 }
 
 void t.test('each required fault lasts its duration once, whenever the command ends', async (t) => {
@@ -36,7 +35,7 @@ void t.test('each required fault lasts its duration once, whenever the command e
     const faults = Array.from({ length: 1 + random.below(3) }, () => '{fault: pause, duration: 100ms}');
     const text = `order: ${seed % 2 === 0 ? 'listed' : 'random'}\ngap: 0s\nfaults: [${faults.join()}]`;
     const last = 1 + random.below(faults.length);
-    const records = await recordsOf(text, 'my.yaml', last, seed);
+    const { records } = await runPauses(text, 'my.yaml', last, seed);
     const full = records.filter(({ fromMs, toMs, note }) => toMs - fromMs > 90 && note === undefined);
     t.strictSame([records.length, full.length], [last, last], `seed ${seed}`);
   };
@@ -44,8 +43,9 @@ void t.test('each required fault lasts its duration once, whenever the command e
 });
 
 void t.test('a fault that the run does not need ends with the command, and has a note', async (t) => {
-  const [record] = await recordsOf('order: random\nfaults: [{fault: pause, duration: 1h}]', 'failover', 1);
-  t.match(record?.note, /^pause was cut short after [\d.]+ s of 3600 s$/);
+  const { records, happened } = await runPauses('order: random\nfaults: [{fault: pause, duration: 1h}]', 'failover', 1);
+  t.match(records[0]?.note, /^pause was cut short after [\d.]+ s of 3600 s$/);
+  t.equal(happened.size, 0, 'it was too short to count');
 });
 
 void t.test('an interruption ends a node fault even if the API does not answer', async (t) => {

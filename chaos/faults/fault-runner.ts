@@ -22,6 +22,8 @@ export interface FaultRunnerOptions extends Pick<InjectionContext, 'load' | 'web
 /** The time limit for each of the two waits before a fault: for replicas to recover, and for an available target. */
 const recoveryMs = 20_000;
 const attemptsMax = 3;
+/** A fault that is cut shorter than this has tested nothing. */
+const effectiveMsMin = 1000;
 const againMs = 2000;
 
 /** The main loop of a chaos run. Injects the scheduled faults one at a time, unless the schedule lets them overlap. */
@@ -40,10 +42,13 @@ export class FaultRunner {
   }>();
   readonly #inFlight = new Set<Promise<void>>();
   readonly #recoveries: Promise<void>[] = [];
+  /** when the time for faults ended */
+  #overMs = Infinity;
 
   constructor(run: Run, options: FaultRunnerOptions) {
     this.#run = run;
     this.#options = options;
+    options.signal.addEventListener('abort', () => (this.#overMs = run.nowMs()));
   }
 
   /** All faults so far, sorted by their start. Active faults are reported as ending now. */
@@ -150,7 +155,8 @@ export class FaultRunner {
     const { required, afterFault, load, web } = this.#options;
     const { number, fault, entry, durationMs } = scheduled;
     // each required fault must run in full once, so its first occurrence ends early only if the run is interrupted
-    const isRequired = required.includes(entry) && !this.happened.has(entry);
+    const isFirst = !this.happened.has(entry);
+    const isRequired = isFirst && required.includes(entry);
     const { signal } = isRequired ? this.#run : this.#options;
     const { inject, verb = fault } = faultKindOf(fault);
     const { leader } = sampler;
@@ -166,6 +172,7 @@ export class FaultRunner {
       await pause(durationMs - (nowMs() - begun.fromMs), signal);
       const lastedMs = nowMs() - begun.fromMs;
       const isCut = signal.aborted && lastedMs < durationMs;
+      if (isCut && isFirst && this.#overMs - begun.fromMs < effectiveMsMin) this.happened.delete(entry);
       const cut = isCut && `${fault} was cut short after ${secondsText(lastedMs)} of ${secondsText(durationMs)}`;
       const lingered = await linger(injected, this.#run.signal);
       const note = [cut, lingered].filter(Boolean).join('; ') || undefined;

@@ -76,7 +76,7 @@ function lackOf({ fault, target }: FaultEntry, { replicas, nodes, lacks }: Clust
   const lack = needs.map((need) => lacks[need]).find((text) => text !== undefined);
   if (lack !== undefined) return lack;
   if (replicas.length < replicasMin) return `at least ${replicasMin} replicas`;
-  if ((hits === 'node' || hits === 'pods') && nodes.length === 0) return 'a node';
+  if ((hits === 'node' || hits === 'pods') && nodes.length === 0) return 'a node with its own process';
   if (hits === 'pods' || target === undefined) return undefined;
   const names = hits === 'node' ? nodes : replicas;
   const exists = names.includes(target) || (hits !== 'node' && ['leader', 'follower'].includes(target));

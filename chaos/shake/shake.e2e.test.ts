@@ -52,6 +52,12 @@ void t.test('shake() refuses an operator that does nothing, since every case wou
   await t.rejects(shakeOperator(t, 'idle'), /the operator changes nothing in any step/);
 });
 
+void t.test('shake() refuses a step that deletes nothing', async (t) => {
+  const steps = t.testdir({ '09-delete.yaml': '{apiVersion: v1, kind: Secret, metadata: {name: typo}}' });
+  cpSync(testingFile('create'), steps, { recursive: true });
+  await t.rejects(shakeOperator(t, 'half-done', { steps }), /09-delete.yaml fails\n {2}it deletes nothing/);
+});
+
 const asksInstall = `
 {apiVersion: v1, kind: Service, metadata: {name: db}, spec: {ports: [{port: 8080}]}}
 ---

@@ -14,6 +14,7 @@ import { textReport } from '../../bench/report/text-report.ts';
 import { runBench, versionOf, type BenchOptions } from '../../bench/run/run-bench.ts';
 import { storeAddress, urlOf, type StoreOptions } from '../backup/store-connection.ts';
 import { clusterOf } from '../choice/kube-access.ts';
+import { isClosedOutput } from '../failed-output.ts';
 import { removeOldResult } from '../remove-old-result.ts';
 import { durationMsOf } from './describe-command.ts';
 
@@ -133,6 +134,11 @@ export async function bench(flags: BenchFlags): Promise<void> {
   const folder = flags.report === undefined ? undefined : reportFolder(flags.report);
   const progress = (line: string): void => void process.stderr.write(`${line}\n`);
   ignoreOutputErrors();
+  process.stdout.on('error', (error) => {
+    if (isClosedOutput(error)) return;
+    progress(`kuorum: cannot write the result: ${error.message}`);
+    process.exitCode = 1;
+  });
   const signal = abortOnEndSignals((name) => new UserError(`interrupted by ${name}`, interrupted));
   killDescendantsOnExit(interrupted);
   signal.addEventListener('abort', () => progress('removing what the run has created'));
@@ -150,5 +156,5 @@ export async function bench(flags: BenchFlags): Promise<void> {
     result.leftovers.length > 0 ||
     [result, ...result.measurements].some(({ error }) => error !== undefined) ||
     result.failovers.some(({ lost, outageMs }) => lost > 0 || outageMs === undefined);
-  process.exitCode = hasFailed ? 1 : 0;
+  if (hasFailed) process.exitCode = 1;
 }

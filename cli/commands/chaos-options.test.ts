@@ -14,6 +14,7 @@ const refused: readonly (readonly [flags: ChaosFlags, command: string[], told: R
   [{ runtime: 'oci' }, [], /--runtime has no effect in a run that has no command/],
   [{ scenario: 'disk' }, ['true'], /slow-disk needs a scenario file if you pass a command/],
   [{ scenario: 'clock' }, ['true'], /clock-jump needs a scenario file if you pass a command/],
+  [{ dataDir: 'none/.kuorum' }, [], /has no cluster. Start one with `kuorum up`/],
   [{ clients: '2' }, ['true'], /--clients has no effect with a command/],
 ];
 

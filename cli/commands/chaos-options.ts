@@ -1,6 +1,6 @@
 /** Combines the flags of `kuorum chaos` with the scenario into the settings of a run. Flags take precedence. */
 import { existsSync, readdirSync } from 'node:fs';
-import { resolve } from 'node:path';
+import { basename, resolve } from 'node:path';
 import { dayMs } from '../../base/clock.ts';
 import { flagOf } from '../../base/text/flag-of.ts';
 import { systemRandom } from '../../base/random.ts';
@@ -55,6 +55,8 @@ function newClusterOptions(flags: ChaosFlags, scenario: Scenario, hasCommand: bo
   const dir = flags.dataDir && resolve(flags.dataDir);
   if (dir && existsSync(dir) && readdirSync(dir).length > 0)
     refuse(`${dir} is not empty, and has no cluster. Name the folder of a running cluster, or an empty one`);
+  // `kuorum up` would later take the new cluster for the project's own
+  if (dir && basename(dir) === '.kuorum') refuse(`${dir} has no cluster. Start one with \`kuorum up\``);
   const hitsNodes = hasFaultOf(scenario, 'node');
   const needsPods = scenario.setUp.length > 0 || scenario.expect.some((each) => !('writesResumeWithinMs' in each));
   const nodes = scenario.nodes ?? (hasCommand || hitsNodes || needsPods || hasFaultOf(scenario, 'pods') ? 2 : 0);

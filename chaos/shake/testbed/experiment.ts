@@ -232,6 +232,8 @@ export class Experiment {
       ['', metadata.namespace ?? 'default'].some((namespace) =>
         history.named(metadata.name, namespace).some(([, object]) => object.kind === kind),
       );
+    if (!this.#options.reference && step.action === 'delete' && !step.objects.some(exists))
+      return 'it deletes nothing, because none of its objects exists';
     // end an active fault first if the previous step's deletion is unfinished, or this step's target is still missing
     const isHeldUp = this.#deleted.some(exists) || (step.action !== 'apply' && !step.objects.every(exists));
     if (isHeldUp && this.#injector.isLasting) await this.#endFault();

@@ -31,6 +31,8 @@ void t.test(
       t.equal(findFolder({}, 'anywhere').folder, join(top, 'temporary'));
       t.throws(() => findFolder({}, 'project'), /not on the temporary one/, `${begunIn}, then ${runsIn}`);
     }
+    process.env['KUBECONFIG'] += ':/more';
+    t.throws(() => findFolder({}, 'project'), /not on the temporary one/, 'with a longer KUBECONFIG');
     process.chdir('project');
     t.equal(findFolder({}, 'anywhere').folder, join(top, 'project/.kuorum'));
     process.chdir(top);

@@ -93,18 +93,20 @@ function folderAbove(read: typeof folderOfFile, search: Search): FoundFolder | u
 
 /**
  * Returns the environment of a command that runs against a cluster, as in `kuorum run`. If it calls `kuorum`, that
- * cluster replaces those of the current folder and its parents.
+ * cluster replaces those of `folder`, where the command starts, and of its parents.
  */
-export const environmentFor = (kubeconfig: string) => ({
+export const environmentFor = (kubeconfig: string, folder = '.') => ({
   KUBECONFIG: kubeconfig,
-  KUORUM_REPLACES: `${resolve('.')}${delimiter}${kubeconfig}`,
+  KUORUM_REPLACES: `${resolve(folder)}${delimiter}${kubeconfig}`,
 });
 
 /** Returns the cluster that replaces `here`, the cluster of `project`; see `environmentFor`. */
 function replacementOf(here: FoundFolder, project: string, search: Search): FoundFolder | undefined {
   const { KUBECONFIG = '', KUORUM_REPLACES = '' } = process.env;
-  const suffix = `${delimiter}${KUBECONFIG}`;
-  const begunIn = KUORUM_REPLACES.endsWith(suffix) ? KUORUM_REPLACES.slice(0, -suffix.length) : undefined;
+  // the command may have added files to KUBECONFIG
+  const suffixes = KUBECONFIG.split(delimiter).map((path) => `${delimiter}${path}`);
+  const suffix = suffixes.find((each) => KUORUM_REPLACES.endsWith(each));
+  const begunIn = suffix && KUORUM_REPLACES.slice(0, -suffix.length);
   const found = begunIn && join(begunIn, '/').startsWith(join(project, '/')) ? folderOfKubeconfig() : undefined;
   if (found === undefined || isSameFile(resolveDataDir(found.folder), resolveDataDir(here.folder))) return undefined;
   if (search === 'anywhere') return found;
