@@ -183,7 +183,7 @@ void t.test('backUpEvery reports a failed backup and continues', async (t) => {
   const address = { endpoints: [gone], tls: {} };
   const running = backUpEvery({ address, directory: to, everyMs: 20, keep: 3, once: false, signal: abort.signal });
   await eventually('two backups have failed', () => said.length >= 2, timeoutMs);
-  t.match(said[0], new RegExp(`backup failed, the next one runs as planned: ${gone} cannot be reached`));
+  t.match(said[0], new RegExp(`backup failed, and will be tried again: ${gone} cannot be reached`));
   address.endpoints[0] = cluster.clientUrl(0);
   await eventually(
     'three backups are saved',

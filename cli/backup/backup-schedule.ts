@@ -163,28 +163,36 @@ function requireHome(home: string): void {
   throw new UserError(`${home} was moved or deleted. Bring it back, or start this command again in the new place`);
 }
 
+/** A backup that is due when a machine wakes may fail, because the cluster needs a moment. The pause then doubles. */
+const firstRetryMs = 60_000;
+
 /** Makes one backup, or one per interval until `signal` aborts. Errors of periodic backups are printed, not thrown. */
 export async function backUpEvery(options: BackupOptions): Promise<void> {
   const { directory, everyMs, once, signal } = options;
   const home = directory === process.cwd() ? directory : dirname(directory);
   let hadHome = false;
+  let failures = 0;
   do {
     const beganMs = systemClock.monotonicMs();
-    const dueAtMs = systemClock.nowMs() + everyMs;
+    const beganAtMs = systemClock.nowMs();
     try {
       if (hadHome) requireHome(home);
       report(await backUp(options), systemClock.monotonicMs() - beganMs);
+      failures = 0;
     } catch (error) {
       if (once) throw signal.aborted ? new UserError('interrupted; no backup was saved', 1, { cause: error }) : error;
       if (signal.aborted) return;
+      failures++;
       process.stderr.write(
-        `${rfc3339(systemClock.nowMs())} backup failed, the next one runs as planned: ${readableErrorText(error)}\n`,
+        `${rfc3339(systemClock.nowMs())} backup failed, and will be tried again: ${readableErrorText(error)}\n`,
       );
     }
     if (once) return;
     hadHome ||= !isMissing(home);
+    const waitMs = failures === 0 ? everyMs : Math.min(everyMs, firstRetryMs * 2 ** (failures - 1));
     // the monotonic clock stops while a laptop sleeps, and the wall clock can be set back, so use the earlier one
-    const leftMs = (): number => Math.min(beganMs + everyMs - systemClock.monotonicMs(), dueAtMs - systemClock.nowMs());
+    const leftMs = (): number =>
+      waitMs - Math.max(systemClock.monotonicMs() - beganMs, systemClock.nowMs() - beganAtMs);
     do await sleepOrAdvance(Math.max(0, leftMs()), systemClock, signal);
     while (leftMs() > 0 && !signal.aborted);
   } while (!signal.aborted);

@@ -5,7 +5,7 @@ import { certificateOf } from '../../base/crypto/key-pair.ts';
 import { GrpcClient } from '../../wire/grpc/frames/grpc-client.ts';
 import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
 import { pemTls } from '../../wire/grpc/tls.ts';
-import type { SnapshotResponse } from '../../wire/proto/etcd-types.ts';
+import type { SnapshotResponse, StatusResponse } from '../../wire/proto/etcd-types.ts';
 import { callEtcd, streamFromEtcd } from '../../store/etcd/client/call-etcd.ts';
 import { etcdError } from '../../store/etcd/state-machine/errors.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
@@ -160,10 +160,19 @@ export class StoreConnection {
     }
   }
 
-  /** Resolves only if there is a leader and this member has all writes that were acknowledged before the call. */
+  /**
+   * Resolves only if there is a leader, this member has all writes that were acknowledged before the call, and no alarm
+   * says that its data may be wrong.
+   */
   async confirmUpToDate(): Promise<void> {
-    const request = { key: new Uint8Array(1), limit: 1, keysOnly: true };
-    await callEtcd(this.#client, 'KV/Range', request, callTimeoutMs, { ...this.#metadata, hasleader: 'true' });
+    const call = <Answer>(method: string, request: object): Promise<Answer> =>
+      callEtcd(this.#client, method, request, callTimeoutMs, { ...this.#metadata, hasleader: 'true' });
+    await call('KV/Range', { key: new Uint8Array(1), limit: 1, keysOnly: true });
+    const { header, errors } = await call<StatusResponse>('Maintenance/Status', {});
+    // an alarm without a member ID means that no majority agrees on the data
+    const namesThisMember = new RegExp(`^(memberID:(0|${header?.memberId}) +)?alarm:CORRUPT`);
+    if (errors.some((error) => namesThisMember.test(error)))
+      throw new Error("the alarm CORRUPT says that this member's data may be wrong");
   }
 
   /** Yields the stream of Maintenance.Snapshot. A slow reader applies backpressure to the member. */

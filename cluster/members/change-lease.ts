@@ -95,7 +95,7 @@ export class ChangeLease {
     if (this.#layout.config.machines === undefined || this.#layout.replicas.length === 0) return;
     if (this.#stopRenewals === undefined) {
       const { leaving = [] } = this.#options;
-      if (leaving.length > 0 && (await new StoreAdmin(this.#layout).differs(leaving))) return;
+      if (leaving.length > 0 && (await new StoreAdmin(this.#layout).differing(leaving)).length > 0) return;
       const { say, timeoutMs, signal } = this.#options;
       await retryWhileLeaseHeld(() => (signal?.aborted ? Promise.reject(signal.reason) : this.#take()), say, timeoutMs);
       this.#stopRenewals = this.#renewRegularly();

@@ -89,11 +89,11 @@ export class StoreAdmin {
     return (await this.call<{ alarms: AlarmMember[] }>('Maintenance/Alarm', { action: alarmAction.get })).alarms;
   }
 
-  /** True if the alarm CORRUPT says that the data of one of these members differs from that of the others. */
-  async differs(places: readonly Placed[]): Promise<boolean> {
-    const members = await this.list();
-    const ids = places.map((place) => memberOf(members, place)?.ID);
-    return (await this.#alarms()).some(({ alarm, memberID }) => alarm === alarmKind.corrupt && ids.includes(memberID));
+  /** Returns those of the members whose data differs from that of the others, according to the alarm CORRUPT. */
+  async differing<Place extends Placed>(places: readonly Place[]): Promise<Place[]> {
+    const ids = (await this.#alarms()).filter(({ alarm }) => alarm === alarmKind.corrupt).map((each) => each.memberID);
+    const members = ids.length === 0 ? [] : (await this.list()).filter(({ ID }) => ids.includes(ID));
+    return places.filter((place) => memberOf(members, place));
   }
 
   /** Clears the alarms of removed members. CORRUPT would otherwise outlast the member whose data differed. */

@@ -98,6 +98,7 @@ void t.test('`status`, `doctor` and `why` name the cure for the alarm CORRUPT, a
   await admin.call('Maintenance/Alarm', { action: alarmAction.activate, memberID: ID, alarm: alarmKind.corrupt });
   for (const command of ['status', 'doctor', 'why'])
     t.match((await cluster.tryRun(command)).stdout, /all writes fail[^]*`kuorum replace replica-3`/, command);
+  t.match((await cluster.tryRun('replace', 'replica-2')).stderr, 'First run `kuorum replace replica-3`');
   await cluster.run('stop', 'replica-1');
   await cluster.run('start', 'replica-1');
   await cluster.run('replace', 'replica-3');

@@ -10,7 +10,7 @@ import type { MemberDescription } from '../../../store/etcd/services/describe.ts
 import { serviceUrlOf } from '../../balancer/names/names-port.ts';
 import { apiReadiness, askTimeoutMs, cannotReadStore } from './api-readiness.ts';
 import { etcdProblems } from './ask-etcd.ts';
-import { describeMember } from './describe.ts';
+import { describeMember, problemsOf } from './describe.ts';
 import { fleetNodeState } from '../../processes/fleet.ts';
 import { abandonedLease } from './stalled-loops.ts';
 import { everyPlace, routerName, fleetName } from '../../state/layout/layout.ts';
@@ -187,12 +187,6 @@ function healingOf(layout: Layout, replica: string): HealingStatus | null {
   return systemClock.nowMs() - Date.parse(healing.at) < healedShownMs ? { ...healing, oldData: null } : null;
 }
 
-/** Adds the name of the member that an alarm CORRUPT refers to by its decimal ID. */
-function withReplicaName(error: string, { members }: MemberDescription): string {
-  const named = members.find(({ id }) => error === `memberID:${BigInt(`0x${id}`)} alarm:CORRUPT`);
-  return named === undefined ? error : `${error} (${named.name})`;
-}
-
 /**
  * Reports a member that is missing from the leader's member list, and so never hears from the leader. This happens if a
  * majority of the replicas is restored from copies that were made before the member joined.
@@ -229,7 +223,7 @@ export async function replicaStatus(layout: Layout, replica: ReplicaPlace): Prom
     if (description instanceof Error) problems.push(`store member: ${description.message}`);
     else if (description !== undefined) {
       member = description;
-      problems.push(...description.errors.map((error) => withReplicaName(error, description)));
+      problems.push(...problemsOf(description));
     }
     const maybeRestored = !isOwn && ofEtcd.length === 0 && apiProblem?.endsWith(cannotReadStore) === true;
     if (apiProblem !== undefined) problems.push(maybeRestored ? `${apiProblem}. ${restoredAdvice}` : apiProblem);

@@ -13,3 +13,10 @@ export async function describeMember(
   const answer = await callMember(layout, replica, (client) => client.unary(describePath, new Uint8Array(), timeoutMs));
   return JSON.parse(Buffer.from(answer).toString()) as MemberDescription;
 }
+
+/** Returns a member's errors. An alarm CORRUPT names a member by its decimal ID, so this adds that member's name. */
+export const problemsOf = ({ errors, members }: MemberDescription): string[] =>
+  errors.map((error) => {
+    const named = members.find(({ id }) => error === `memberID:${BigInt(`0x${id}`)} alarm:CORRUPT`);
+    return named === undefined ? error : `${error} (${named.name})`;
+  });

@@ -2,10 +2,11 @@ import { mirrorAnnotation } from '../../../api/validation/pod-annotations.ts';
 import pLimit from 'p-limit';
 import type { Node, Pod } from '../../../api/types/core-v1.ts';
 import { sleep, systemClock, type Clock } from '../../../base/clock.ts';
-import { UserError } from '../../../base/user-error.ts';
+import { UserError, messageOf } from '../../../base/user-error.ts';
 import { StoredTimes } from '../../../base/time/stored-times.ts';
 import { ifFound, isRefusedWrite } from '../../../client/api-errors.ts';
 import { nodes, pods } from '../../../client/resources.ts';
+import { alarmBehind } from '../../../client/store-alarms.ts';
 import { ApiError, controllerOf, keyOf, type KubeClient } from '../../../client/types.ts';
 import type { ReportProgress } from '../../members/set-aside.ts';
 
@@ -133,6 +134,8 @@ export async function drainNodes(
 ): Promise<void> {
   try {
     await setCordons(client, new Set(names), true).catch((error: unknown) => {
+      const alarm = alarmBehind(messageOf(error));
+      if (alarm) throw new UserError(`cannot drain ${nodesText(names)}: ${alarm.text}. ${alarm.advice}`);
       if (!isRefusedWrite(error)) throw error;
       throw new UserError(
         `cannot cordon ${nodesText(names)} for the drain: ${error.message}. Change or delete that webhook or policy with kubectl, and try again`,

@@ -2,7 +2,7 @@ import { alarmsIn } from '../../../client/store-alarms.ts';
 import type { KubeClient } from '../../../client/types.ts';
 import { askTimeoutMs } from '../../members/status/api-readiness.ts';
 import { etcdProblems } from '../../members/status/ask-etcd.ts';
-import { describeMember } from '../../members/status/describe.ts';
+import { describeMember, problemsOf } from '../../members/status/describe.ts';
 import { unreadableObjects } from '../../members/status/stalled-loops.ts';
 import { isKnownToBe } from '../../processes/processes.ts';
 import { hasOwnStore } from '../../state/config/external-store.ts';
@@ -11,7 +11,7 @@ import type { Layout } from '../../state/layout/layout.ts';
 async function storeProblems(layout: Layout): Promise<readonly string[]> {
   if (!hasOwnStore(layout.config)) return etcdProblems(layout.config, askTimeoutMs);
   const replica = layout.replicas.find(({ name }) => isKnownToBe(layout, name, 'running'));
-  return replica === undefined ? [] : (await describeMember(layout, replica, askTimeoutMs)).errors;
+  return replica === undefined ? [] : problemsOf(await describeMember(layout, replica, askTimeoutMs));
 }
 
 /** Returns warnings about store faults that no readiness check reveals, such as alarms. Never rejects. */

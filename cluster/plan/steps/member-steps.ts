@@ -58,6 +58,25 @@ export const heal: StepKind<{ known: readonly string[] }> = {
   },
 };
 
+/** While one replica's data differs, the sound replicas must stay, or the wrong data could become the majority's. */
+async function refuseLosingSoundData(layout: Layout, leaving: readonly string[]): Promise<void> {
+  const differing = await new StoreAdmin(layout).differing(everyPlace(layout));
+  const staying = differing.find(({ name }) => !leaving.includes(name));
+  if (staying === undefined || leaving.every((name) => differing.some((each) => each.name === name))) return;
+  throw new UserError(
+    `the data of ${staying.name} differs from that of the others. First run \`kuorum replace ${staying.name}\``,
+  );
+}
+
+/** A new member copies the leader's data, so the leader must not be a member whose data differs. */
+async function leadWithSoundData(layout: Layout): Promise<void> {
+  const admin = new StoreAdmin(layout);
+  const places = everyPlace(layout);
+  const differing = await admin.differing(places);
+  if (differing.length > 0)
+    await admin.handOver(places.flatMap((each) => (differing.includes(each) ? [] : each.peerUrl)));
+}
+
 export const addLearner: StepKind<{ replica: string }> = {
   changesMembers: true,
   text: ({ replica }) => `add ${replica} as a learner, and start it`,
@@ -77,6 +96,7 @@ export const addLearner: StepKind<{ replica: string }> = {
       await stopComponents(layout, [replica]);
       say(`${replica} had the data of a removed member; moved it to ${setAside(place.dir, 'removed')}`);
     }
+    if (known === undefined) await leadWithSoundData(layout);
     const { ID, isLearner } = known ?? (await admin.addLearner(place.peerUrl));
     options.detail?.(`${replica} is member ${hexId(ID)}${isLearner ? ', a learner' : ''}`);
     const runs = stateOf(layout, replica).pid !== undefined;
@@ -135,9 +155,10 @@ export const promote: StepKind<{ replicas: readonly string[]; isChosen?: true }>
 export const handOver: StepKind<{ from: readonly string[]; to: readonly string[] }> = {
   changesMembers: true,
   text: ({ from }) => `hand the leadership over if one of these is the leader: ${list(from)}`,
-  async perform({ to }, { layout, outcome }, report) {
+  async perform({ from, to }, { layout, outcome }, report) {
     const failed = to.filter((name) => outcome.faults.has(name));
     if (failed.length > 0) throw new UserError(`the remaining replicas must be healthy, but ${list(failed)} failed`);
+    await refuseLosingSoundData(layout, from);
     if (await new StoreAdmin(layout).handOver(peerUrlsOf(layout, to))) report('leadership', 'handed over');
   },
 };
@@ -177,6 +198,7 @@ export const remove: StepKind<Removal> = {
     // `kuorum up` also starts a replica whose role is `leaves`, in case its vote is needed. A replica with lost or
     // damaged data must never vote again, so it does not get that role here
     if (data !== 'elsewhere' && damage === undefined && !(replica in damagesOf(layout))) {
+      if (member?.isLearner === false) await refuseLosingSoundData(layout, [replica]);
       setReplicaRole(layout, replica, 'leaves');
       await endClients(layout, replica);
     }

@@ -72,6 +72,15 @@ void t.test('an intact member starts although another member is damaged', async 
   t.ok(cluster.members[2]);
 });
 
+void t.test('a member that differs from the only peer that answers does not count as damaged', async (t) => {
+  const { cluster } = await startCluster(t, quiet);
+  for (const member of [0, 1, 2]) await cluster.stopMember(member);
+  await damage(cluster, 1, 0x58);
+  await cluster.startMember(1);
+  cluster.change(2, { corruptionCheck: { ...quiet, initial: true } });
+  await t.rejects(cluster.startMember(2), { name: 'Error', message: /no majority shows which is right/ });
+});
+
 void t.test('members detect a damaged peer, raise an alarm, and refuse writes until it is disarmed', async (t) => {
   const { cluster, client, put } = await startCluster(t, eager);
   const id = cluster.members[2]!.id;

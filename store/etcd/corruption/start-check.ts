@@ -1,3 +1,4 @@
+import { sleep, type Clock } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { EtcdMemberOptions } from '../options/member-options.ts';
 import { type CallPeer, type HashRequest, type MemberHash, callAnyUrl } from '../driver/ask-peer.ts';
@@ -11,12 +12,16 @@ export interface StartCheckParts {
   readonly memberId: string;
   readonly clusterId: string;
   readonly state: StoreState;
+  readonly clock: Clock;
   readonly callPeer: CallPeer | undefined;
   /** rejects if a peer lists this member as removed */
   readonly refuseIfRemoved: () => Promise<void>;
 }
 
 const askTimeoutMs = 2000;
+/** Peers that are still starting may settle which member is right. */
+const attemptsMax = 4;
+const retryMs = 1000;
 
 async function ask(callPeer: CallPeer, urls: readonly string[], request: HashRequest): Promise<HashAnswer | string> {
   try {
@@ -42,7 +47,11 @@ export async function checkAtStart(parts: StartCheckParts): Promise<void> {
     skipped = answers.filter((answer) => typeof answer === 'string');
     return answers.filter((answer) => typeof answer !== 'string');
   };
-  const { own, verdict } = await compare(memberId, () => state, askAll);
+  let { own, verdict } = await compare(memberId, () => state, askAll);
+  for (let attempt = 1; verdict.kind === 'split' && skipped.length > 0 && attempt < attemptsMax; attempt++) {
+    await sleep(retryMs, parts.clock);
+    ({ own, verdict } = await compare(memberId, () => state, askAll));
+  }
   const { revision, compactRevision } = own;
   if (verdict.kind === 'same') {
     options.log.info(
@@ -60,9 +69,18 @@ export async function checkAtStart(parts: StartCheckParts): Promise<void> {
   }
   // a peer that has continued alone after --force-new-cluster differs, although this member's data is intact
   await parts.refuseIfRemoved();
+  const found =
+    `member ${memberId} (${options.name}) found data inconsistency with peers: ` +
+    `the data in ${options.dataDir} at revision ${revision} differs from theirs`;
+  const skip = '--feature-gates=InitialCorruptCheck=false skips this check';
+  // not a DataInconsistencyError, which would get this member's data replaced
+  if (verdict.kind === 'split') {
+    throw new Error(
+      `${found}, and no majority shows which is right. Stop all members, find those with sound data with ` +
+        `\`kuorum verify\`, and start them first; ${skip}`,
+    );
+  }
   throw new DataInconsistencyError(
-    `member ${memberId} (${options.name}) found data inconsistency with peers: the data in ${options.dataDir} at revision ${revision} ` +
-      'differs from theirs. Remove this member and add a new one in its place, or restore the cluster from a backup; ' +
-      '--feature-gates=InitialCorruptCheck=false skips this check',
+    `${found}. Remove this member and add a new one in its place, or restore the cluster from a backup; ${skip}`,
   );
 }

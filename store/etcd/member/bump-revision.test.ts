@@ -31,6 +31,7 @@ for (const seed of [1, 2, 3]) {
       else await client(1).call('KV/Put', { key, value: bytes(`${i}`), lease: random.next() < 0.3 ? 7n : 0n });
     }
     const { kvs } = await client(1).call<RangeResponse>('KV/Range', everything);
+    await client(0).call('Maintenance/Alarm', { action: 1, memberID: 9n, alarm: 1 + (seed % 2) });
     await Promise.all([cluster.stopMember(0), cluster.stopMember(1)]);
     // as after a power failure, only the log has the last writes
     await rm(store, { recursive: true });

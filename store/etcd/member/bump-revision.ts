@@ -6,14 +6,15 @@ import type { Entry } from '../../../raft/core/types.ts';
 import { appendToOfflineLog } from '../../../raft/runtime/log/offline-log.ts';
 import type { Backend } from '../../backend/backend.ts';
 import { LevelBackend } from '../../backend/level-backend.ts';
-import { jsonValue, metaKey } from '../state-machine/records.ts';
+import { jsonValue, metaKey, namedKey } from '../state-machine/records.ts';
 import { noListener } from '../state-machine/state-machine-listener.ts';
 import { StoreStateMachine } from '../state-machine/store-state-machine.ts';
 import { lockRaftDir } from '../../../raft/runtime/disk/raft-dir-lock.ts';
 import { assert } from '../../../base/assert.ts';
 import { readLockedSurvivor } from './survivor.ts';
 
-async function applyDurably(backend: Backend, entries: readonly Entry[], log: Log): Promise<void> {
+/** Resolves with the names of the alarms that are raised afterwards. */
+async function applyDurably(backend: Backend, entries: readonly Entry[], log: Log): Promise<string[]> {
   const options = { backend, listener: noListener, clock: systemClock, log, initialMembers: new Map() };
   const stateMachine = await StoreStateMachine.open(options);
   try {
@@ -22,6 +23,7 @@ async function applyDurably(backend: Backend, entries: readonly Entry[], log: Lo
       else await stateMachine.apply([entry]);
     }
     await stateMachine.sync();
+    return [...stateMachine.state.alarms];
   } finally {
     await stateMachine.stop();
   }
@@ -29,7 +31,7 @@ async function applyDurably(backend: Backend, entries: readonly Entry[], log: Lo
 
 /**
  * Raises the revision of a stopped member after `forceNewCluster`, and compacts all earlier revisions. Otherwise new
- * writes would reuse the revisions of lost ones, and a client that resumes a watch would miss them.
+ * writes would reuse the revisions of lost ones, and a client that resumes a watch would miss them. Clears all alarms.
  *
  * No log entry describes this change, so we also cut the whole log: new members then receive a snapshot. Each step
  * leaves a valid data directory, so you can repeat an interrupted call.
@@ -56,14 +58,18 @@ export async function bumpRevision(dataDir: string, revision: number, log: Log):
       log,
     );
     backend = await LevelBackend.open(join(dataDir, 'store'), log);
-    await applyDurably(backend, [...offline.entries, empty], log);
+    const alarms = await applyDurably(backend, [...offline.entries, empty], log);
     await appendToOfflineLog(
       raftDir,
       owner,
       { entries: [], mark: { kind: 'cut', ...end, confState, logStart: end } },
       log,
     );
-    await backend.write([{ key: metaKey, value: jsonValue({ revision, compactRevision: revision }) }]);
+    await backend.write([
+      { key: metaKey, value: jsonValue({ revision, compactRevision: revision }) },
+      // no other member is left to differ from, and NOSPACE returns if the compacted store is still full
+      ...alarms.map((name) => ({ key: namedKey('a', name), value: undefined })),
+    ]);
     await backend.sync();
   } finally {
     await backend?.close();

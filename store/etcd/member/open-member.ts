@@ -224,7 +224,8 @@ class Member implements EtcdMember {
     const { state } = this.#stateMachine;
     const own = { memberId, clusterId, dataDir: this.#options.dataDir };
     const refuse = (): Promise<void> => refuseIfRemoved(own, state.members, callPeer);
-    await checkAtStart({ options: this.#options, memberId, clusterId, state, callPeer, refuseIfRemoved: refuse });
+    const parts = { options: this.#options, clock: this.#clock, memberId, clusterId, state, callPeer };
+    await checkAtStart({ ...parts, refuseIfRemoved: refuse });
   }
 
   #listener(): StateMachineListener {
