@@ -94,6 +94,21 @@ void t.test('backups that cannot be read stay', async (t) => {
   t.strictSame((await backUp({ address, directory: to, keep: 1, signal: never })).removed, []);
 });
 
+void t.test('backUp refuses a member whose data may be wrong, according to the alarm CORRUPT', async (t) => {
+  const cluster = await oneMember(t);
+  const client = new TestClient(cluster.clientUrl(0));
+  t.teardown(() => client.close());
+  const options = { address: addressOf(cluster.clientUrl(0)), directory: join(directory, 'odd'), signal: never };
+  const alarm = (action: number, memberID: bigint) => client.call('Maintenance/Alarm', { action, memberID, alarm: 2 });
+  await alarm(1, 7n);
+  await t.resolves(backUp(options), 'another member differs');
+  for (const id of [0n, BigInt(`0x${cluster.members[0]!.id}`)]) {
+    await alarm(1, id);
+    await t.rejects(backUp(options), /the alarm CORRUPT/);
+    await alarm(2, id);
+  }
+});
+
 void t.test('without --keep, each run deletes at most one old backup', async (t) => {
   const url = (await oneMember(t)).clientUrl(0);
   const to = join(directory, 'history');
