@@ -70,6 +70,14 @@ void t.test('joinSockets closes one side if the other has already closed', async
   t.ok(upstream.destroyed);
 });
 
+void t.test('joinSockets frees a connection whose client has left a silent server', async (t) => {
+  const [client, accepted] = await socketPair(t);
+  const [upstream] = await socketPair(t);
+  joinSockets(accepted, upstream, 50);
+  client.destroy();
+  await t.resolves(Promise.all([once(accepted, 'close'), once(upstream, 'close')]));
+});
+
 void t.test('abort closes a TLS socket', async (t) => {
   const [near] = await socketPair(t);
   const secure = new TLSSocket(near);

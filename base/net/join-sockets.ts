@@ -6,12 +6,15 @@ import type { Socket } from 'node:net';
  */
 export const relayOptions = { noDelay: true, allowHalfOpen: true, keepAlive: true, keepAliveInitialDelay: 180_000 };
 
+/** A client that has given up looks like one that has only finished sending, and a hung server never closes. */
+const halfClosedIdleMs = 300_000;
+
 /**
  * Pipes two sockets into each other, with backpressure. Both must have `allowHalfOpen` set. It also forwards
  * half-closes and resets, so that clients notice a dead server at once. Either socket may already be closed, since one
- * can close while the other is still connecting.
+ * can close while the other is still connecting. A half-closed connection ends after `idleMs` without traffic.
  */
-export function joinSockets(a: Socket, b: Socket): void {
+export function joinSockets(a: Socket, b: Socket, idleMs = halfClosedIdleMs): void {
   for (const [from, to] of [
     [a, b],
     [b, a],
@@ -23,6 +26,7 @@ export function joinSockets(a: Socket, b: Socket): void {
       else abort(to);
     };
     from.on('error', () => {}); // 'close' follows
+    from.once('end', () => from.setTimeout(idleMs, () => abort(from)));
     if (from.destroyed) closed();
     else from.once('close', closed).pipe(to);
   }

@@ -98,7 +98,12 @@ void t.test('backUp refuses a member whose data may be wrong, according to the a
   const cluster = await oneMember(t);
   const client = new TestClient(cluster.clientUrl(0));
   t.teardown(() => client.close());
-  const options = { address: addressOf(cluster.clientUrl(0)), directory: join(directory, 'odd'), signal: never };
+  const options = {
+    address: addressOf(cluster.clientUrl(0)),
+    directory: join(directory, 'odd'),
+    keep: 1,
+    signal: never,
+  };
   const alarm = (action: number, memberID: bigint) => client.call('Maintenance/Alarm', { action, memberID, alarm: 2 });
   await alarm(1, 7n);
   await t.resolves(backUp(options), 'another member differs');

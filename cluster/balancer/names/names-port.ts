@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { createServer, type Server } from 'node:http';
+import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { join } from 'node:path';
 import { createServer as createTcpServer, type Socket, type Server as TcpServer } from 'node:net';
 import { maybeReadJson } from '../../../base/files/read-json.ts';
@@ -77,6 +77,9 @@ const listenAtV6 = (server: Server, port: number, log: Log): Promise<TcpServer |
     second.listen({ port, host: hostV6, ipv6Only: true }, () => resolve(second));
   });
 
+/** Some clients, such as Java's, offer HTTP/2 or TLS with ordinary requests, and continue with HTTP/1.1 otherwise. */
+const needsUpgrade = ({ headers }: IncomingMessage): boolean => !/^(h2c|tls)\b/i.test(headers.upgrade ?? '');
+
 /** Opens the port that serves Services by host name. On the first request, `load` creates the handler. */
 export async function serveNamesPort(
   layout: Layout,
@@ -92,7 +95,8 @@ export async function serveNamesPort(
       throw error;
     }));
   const sockets = new Set<Socket>();
-  const server = createServer({ requestTimeout: 0, maxHeaderSize: headerBytesMax }, (request, response) => {
+  const options = { requestTimeout: 0, maxHeaderSize: headerBytesMax, shouldUpgradeCallback: needsUpgrade };
+  const server = createServer(options, (request, response) => {
     services().then(
       (names) => names.serve(request, response),
       () => response.destroy(),

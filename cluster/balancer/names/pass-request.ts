@@ -70,7 +70,8 @@ export async function passRequest(
     maxHeaderSize: headerBytesMax,
     // accept header lines without a carriage return, as browsers and nginx do. The connection carries only this request
     insecureHTTPParser: true,
-    headers: { ...headers, ...(isChunked && { 'transfer-encoding': 'chunked' }) },
+    // after `connection: close`, a backend that refuses a large body closes so soon that its answer gets lost
+    headers: { ...headers, connection: 'keep-alive', ...(isChunked && { 'transfer-encoding': 'chunked' }) },
     // use the given connection; an HTTP agent would open its own
     createConnection: () => connection,
   });
@@ -78,12 +79,13 @@ export async function passRequest(
     outgoing.once('response', resolve);
     outgoing.on('error', reject);
   });
-  response.once('close', () => outgoing.destroy());
+  response.once('close', () => connection.destroy());
   if (hasBody(incoming)) incoming.pipe(outgoing);
   else outgoing.end();
   const answer = await answered;
   response.writeHead(answer.statusCode ?? 502, answer.statusMessage, passedHeaders(answer).flat());
-  // send the headers at once, because the body may start much later, as with server-sent events
-  response.flushHeaders();
+  // send the headers at once, because the body may start much later, as with server-sent events. `flushHeaders` would
+  // encode them as UTF-8, which corrupts bytes above 127
+  response.write('', 'latin1');
   await pipeline(answer, response);
 }

@@ -61,8 +61,8 @@ async function startBackend(): Promise<{ server: Server; port: number }> {
     void (async () => {
       const body = await textOf(incoming);
       const { method, url, headers } = incoming;
-      answer.writeHead(201, { 'set-cookie': ['a=1', 'b=2'] });
-      answer.end(JSON.stringify({ method, url, headers, body }));
+      answer.writeHead(201, { 'set-cookie': ['a=1', 'b=2'], 'x-name': 'résumé' });
+      answer.end(Buffer.from(JSON.stringify({ method, url, headers, body })));
     })();
   });
   server.on('upgrade', (incoming, socket: Socket) => {
@@ -130,6 +130,9 @@ void t.test('Services are reachable by name under .localhost, and cross-site req
   t.strictSame(rest, { method: 'POST', url: '/a?b=c', body: 'text' });
   t.hasStrict(headers, { host, 'x-own': '1', 'x-forwarded-host': host, 'x-forwarded-for': '127.0.0.1' });
   t.notOk('te' in headers, 'hop-by-hop headers are not forwarded');
+  t.equal(posted.headers['x-name'], 'résumé');
+  const offer = { method: 'POST', headers: { upgrade: 'h2c', connection: 'Upgrade' } };
+  t.match((await ask(port, host, offer, 'text')).text, '"body":"text"', 'an offer of HTTP/2 is declined');
 
   const echoed = await new Promise<string>((resolve, reject) => {
     const incoming = request({ host: '127.0.0.1', port, headers: { host, upgrade: 'echo', connection: 'Upgrade' } });

@@ -48,7 +48,7 @@ export function serveCluster(first: Layout): Promise<ConnectServer> {
         const route = routeTo(address, nodes, layout.config.network);
         if (route === 'machine') continue;
         if ('refusal' in route) throw new DialError(403, route.refusal);
-        return connections.dial(routesThrough(layout, route.nodes, { host: address, port }));
+        return connections.dial(`${address} ${port}`, routesThrough(layout, route.nodes, { host: address, port }));
       }
       return dial({ host, port }, addresses);
     },

@@ -41,11 +41,11 @@ export function serviceDialer(first: Layout): DialService {
       },
     });
     return connections.dial(
+      `${to.host ?? ''} ${to.port}`,
       running.length > 0
         ? running.slice(0, attemptsMax).map((node) => routeThrough(node, node.name, `${node.name} is not running`))
         : // try the stopped nodes, because pods may still run while their kubelet is down
           nodes.slice(0, attemptsMax).map((node) => routeThrough(node, 'nodes', 'no node runs')),
-      owner === undefined, // each node has its own session affinity, so a request for one must not move the others
     );
   };
 }

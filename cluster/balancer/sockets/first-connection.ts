@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import { systemClock } from '../../../base/clock.ts';
+import { LruCache } from '../../../base/lru-cache.ts';
 import { abort } from '../../../base/net/join-sockets.ts';
 
 /** One of several routes to a target, each through another node. */
@@ -13,16 +14,20 @@ export interface NodeRoute {
  * instead of failing.
  */
 const timeoutMs = 1000;
+const targetsMax = 10_000;
 
 /**
  * Connects through the first route that works, and remembers it. Later calls try that route first, so a node that is
- * cut off delays only one connection. If all routes fail, it rejects with the first route's error.
+ * cut off delays only one connection per target. If all routes fail, it rejects with the first route's error.
  */
 export class FirstConnection {
   #lastNode = '';
+  /** each node has its own session affinity, so a target keeps its node while that works */
+  readonly #nodeOfTarget = new LruCache<string>(targetsMax);
 
-  dial(routes: readonly NodeRoute[], remembers = true): Promise<Socket> {
-    const rest = routes.toSorted((a, b) => Number(b.node === this.#lastNode) - Number(a.node === this.#lastNode));
+  dial(target: string, routes: readonly NodeRoute[]): Promise<Socket> {
+    const first = this.#nodeOfTarget.get(target) ?? this.#lastNode;
+    const rest = routes.toSorted((a, b) => Number(b.node === first) - Number(a.node === first));
     return new Promise((resolve, reject) => {
       const failures = new Map<NodeRoute, unknown>();
       let isOver = false;
@@ -35,7 +40,8 @@ export class FirstConnection {
             return;
           }
           isOver = true;
-          if (remembers) this.#lastNode = route.node;
+          this.#lastNode = route.node;
+          this.#nodeOfTarget.set(target, route.node);
           cancel();
           resolve(socket);
         } catch (error) {

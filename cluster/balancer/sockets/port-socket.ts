@@ -1,6 +1,6 @@
 import { createServer, type Server, type Socket } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
-import { abort, joinSockets } from '../../../base/net/join-sockets.ts';
+import { abort, joinSockets, relayOptions } from '../../../base/net/join-sockets.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { serveUnix, socketIn } from '../../../base/net/unix-socket.ts';
 import { parseJsonLines } from '../../../client/json-lines.ts';
@@ -43,7 +43,7 @@ const portKeyOf = (port: HostPort): string => `${port.address ?? host} ${portId(
 
 const listenTcp = (port: number, address: string, accept: (client: Socket) => void): Promise<Server> =>
   new Promise((resolve, reject) => {
-    const server = createServer({ noDelay: true, allowHalfOpen: true }, accept);
+    const server = createServer(relayOptions, accept);
     server.on('error', reject);
     server.listen({ port, host: address }, () => resolve(server));
   });
