@@ -3,6 +3,7 @@
  * docs/internals/machines.md.
  */
 import type { Random } from '../../base/random.ts';
+import { shuffled } from '../../base/testing/shuffled.ts';
 import type { ClusterStatus } from '../../cluster/cluster.ts';
 import type { TestMachine } from '../testing/test-machines.ts';
 
@@ -41,6 +42,20 @@ const restartsIn = (output: string): { fromMs: number; toMs: number }[] =>
 
 let installations = 0;
 
+/** A different copy of Node.js counts as a different installation of Kuorum, so an upgrade restarts the replicas. */
+function withOtherInstallation(): string {
+  const folder = `node-${installations++}`;
+  return `mkdir ${folder}; cp -L bin/node ${folder}/; PATH=~/${folder}:$PATH`;
+}
+
+async function comesUp(machine: TestMachine, after: string): Promise<void> {
+  const { code, stdout, stderr } = await machine.run('kuorum up --detach');
+  check(code === 0, 4, `\`kuorum up\` failed after ${after}: ${stdout}${stderr}`);
+}
+
+const killedAfter = (random: Random, secondsMax: number): string =>
+  `timeout -s KILL ${(0.3 + random.next() * secondsMax).toFixed(1)}`;
+
 export const commands: Record<string, (typing: CommandContext) => Promise<unknown>> = {
   'dry runs': async (typing) => {
     const other = typing.voters.find((each) => each !== typing.machine)!.name;
@@ -65,15 +80,28 @@ export const commands: Record<string, (typing: CommandContext) => Promise<unknow
   },
   replace: ({ machine, replica }) => machine.ok(`kuorum replace ${replica}`),
   'interrupted replace': async ({ machine, replica, random }) => {
-    await machine.run(`timeout -s KILL ${1 + random.below(8)} kuorum replace ${replica}`);
-    const { code, stdout, stderr } = await machine.run('kuorum up --detach');
-    check(code === 0, 2, `\`kuorum up\` did not resume the interrupted replace: ${stdout}${stderr}`);
+    await machine.run(`${killedAfter(random, 8)} kuorum replace ${replica}`);
+    await comesUp(machine, 'an interrupted replace');
+  },
+  'interrupted upgrade': async ({ machine, random }) => {
+    await machine.run(`${withOtherInstallation()} ${killedAfter(random, 5)} kuorum upgrade`);
+    await comesUp(machine, 'an interrupted upgrade');
+  },
+  'interrupted down and up': async ({ machine, random }) => {
+    await machine.run(`${killedAfter(random, 1)} kuorum down; ${killedAfter(random, 3)} kuorum up --detach`);
+    await comesUp(machine, 'an interrupted down and up');
+  },
+  'lost files': async ({ machine, replica, random }) => {
+    const ofReplica = [replica, `${replica}/raft`, `${replica}/store`, `pki/${replica}-etcd.key`];
+    const others = ['kubeconfig', 'run', 'origin.json', 'pki/apiserver.crt', 'pki/admin.key', 'link/addresses.json'];
+    const lost = shuffled([...ofReplica, ...others], random.below(2 ** 31)).slice(0, 2);
+    const dataDir = 'folder=$(dirname $(readlink -f .kuorum/kubeconfig))';
+    await machine.ok(`set -e; ${dataDir}; kuorum down; cd $folder; rm -rf ${lost.join(' ')}`);
+    await comesUp(machine, `the loss of ${lost.join(' and ')}`);
   },
   'upgrade on all machines at once': async ({ voters }) => {
-    // a different copy of Node.js counts as a different installation of Kuorum, so the upgrade restarts the replicas
-    const folder = `node-${installations++ % 2}`;
     const stamp = 'while read -r line; do echo "$(date +%s%3N) $line"; done';
-    const line = `set -o pipefail; mkdir -p ${folder}; cp -nL bin/node ${folder}/; PATH=~/${folder}:$PATH kuorum upgrade | ${stamp}`;
+    const line = `set -o pipefail; ${withOtherInstallation()} kuorum upgrade | ${stamp}`;
     const restarts = (await Promise.all(voters.map((each) => each.ok(line)))).flatMap(restartsIn);
     restarts.sort((a, b) => a.fromMs - b.fromMs);
     const overlaps = restarts.some(({ fromMs }, i) => fromMs < (restarts[i - 1]?.toMs ?? 0));
