@@ -348,6 +348,9 @@ class HostedCluster implements HostCalls {
   }
 }
 
+/** The command would not find a temporary cluster. */
+const withLibraryAdvice = (text: string): string => text.replace(/`kuorum resume ([\w-]+)`/g, "`resume('$1')`");
+
 async function answerTo(cluster: HostedCluster, { id, call, args }: Request): Promise<Answer> {
   try {
     const perform = cluster[call] as (...args: unknown[]) => Promise<unknown>;
@@ -356,7 +359,7 @@ async function answerTo(cluster: HostedCluster, { id, call, args }: Request): Pr
     const api = [error, (error as Error | undefined)?.cause].find((each) => each instanceof ApiError);
     return {
       id,
-      error: error instanceof ApiError ? error.message : readableErrorText(error),
+      error: error instanceof ApiError ? error.message : withLibraryAdvice(readableErrorText(error)),
       isUserError: error instanceof UserError || error instanceof ApiError || machineErrorText(error) !== undefined,
       refusal: api && { code: api.code, reason: api.reason },
     };

@@ -27,6 +27,8 @@ export interface Plan {
   readonly voters: readonly string[];
   /** true for the cluster's first start. Any failure aborts that start, which is safe because there is no data yet */
   readonly isNew: boolean;
+  /** true if the steps only prepare the folder, so that the rest must be planned after them */
+  readonly isPartial?: true;
 }
 
 /** The keys of cluster.yaml that take effect without a restart. Processes read all other keys only at their start. */
@@ -183,13 +185,13 @@ export function plan(wanted: Wanted, found: Observed): Plan {
     ],
     isNew: !found.hasStarted && !isRestored && config.machines === undefined,
   };
-  if (unfinished !== undefined) return { ...facts, steps: [{ do: 'finish', work: unfinished.kind }] };
-  // write a lost cluster.json first, because healing and `kuorum recover` need it. `runPlan` then plans again
+  if (unfinished !== undefined) return { ...facts, isPartial: true, steps: [{ do: 'finish', work: unfinished.kind }] };
+  // write a lost cluster.json first, because healing and `kuorum recover` need it
   if (stored === undefined && replicasThat(layout, observed, 'lost').length > 0) {
     const notes = [
       'cluster.json and the data of a replica are missing. That file is written before the other steps are planned',
     ];
-    return { ...facts, notes, steps: [{ do: 'save', changed, origin }] };
+    return { ...facts, notes, isPartial: true, steps: [{ do: 'save', changed, origin }] };
   }
   if (!staysLearner(layout)) checkMajorityLeft(layout, replicasThat(layout, observed, 'lost'), facts.voters);
   if (resize.leaving.length > 0 || replicasThat(layout, observed, 'joins').length > 1) checkCanResize(found);

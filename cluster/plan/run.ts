@@ -190,8 +190,7 @@ export async function runPlan(given: Layout, planned: Plan, options: RunOptions)
   const { wanted } = planned;
   const layout = { ...given, ...layoutDuring(wanted.config, findState(given.dataDir)?.replicas.length) };
   const faults = await withRun(layout, options, (run) => performStart(planned, run), planned);
-  const last = planned.steps.at(-1)?.do;
-  if (last !== 'finish' && last !== 'save') return faults;
+  if (!planned.isPartial) return faults;
   const now = loadState(layout.dataDir);
   // reload `config.machines`, because finishing a recovery changes it
   const config = { ...wanted.config, ...(now.config.machines && { machines: now.config.machines }) };
