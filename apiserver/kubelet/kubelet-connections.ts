@@ -94,7 +94,9 @@ export class KubeletConnections {
   #outside(): HttpAgent {
     const timeout = this.#settings.timeoutMs ?? timeoutMsDefault;
     const connect = { timeout, rejectUnauthorized: false };
-    return (this.#others ??= new HttpAgent({ connections: connectionsMax, connect }, this.#egress, 'cluster'));
+    // reuse no connection, because a pod may close an idle one just as the next request is sent
+    const options = { connections: connectionsMax, pipelining: 0, connect };
+    return (this.#others ??= new HttpAgent(options, this.#egress, 'cluster'));
   }
 
   /** Passes a request unchanged to a kubelet or another server. Rejects if there is no response. */

@@ -53,6 +53,7 @@ function linkedBody(
   const encoding = headers['content-encoding'] ?? '';
   const isPage = /^text\/html\s*(;|$)/i.test(headers['content-type'] ?? '') && headers.location === undefined;
   if (!isPage || method === 'HEAD' || !['', 'gzip'].includes(encoding)) return body;
+  delete headers['content-length'];
   return rewritePage(body, encoding === 'gzip', rewrite);
 }
 

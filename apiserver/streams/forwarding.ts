@@ -53,6 +53,8 @@ export async function forwardResponse(
   body: AsyncIterable<Uint8Array>,
 ): Promise<void> {
   for (const [name, value] of endToEnd(headers)) if (name !== 'audit-id') ctx.reply.header(name, value);
+  const length = headers['content-length'];
+  if (typeof length === 'string' && code !== 204) ctx.reply.header('content-length', length.trim());
   // Node.js refuses status codes outside this range
   const stream = ctx.reply.stream(code >= 200 && code <= 599 ? code : 502, String(headers['content-type'] ?? ''));
   try {

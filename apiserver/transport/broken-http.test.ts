@@ -7,6 +7,7 @@ import type { Test } from 'tap';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { seededRandom } from '../../base/random.ts';
 import { startTestServer, type TestServer } from '../../testing/api-server.ts';
+import { http1Client } from './testing/raw-calls.ts';
 
 t.setTimeout(300_000); // only catches a hang; busy machines are slow
 const timeoutMs = 20_000;
@@ -58,6 +59,10 @@ const http1: Readonly<Record<string, readonly [text: string, outcome: RegExp]>> 
     /^HTTP\/1\.1 400 /,
   ],
   'two Content-Lengths': [`${post}Content-Length: 4\r\nContent-Length: 5\r\n\r\nabcde`, /^HTTP\/1\.1 400 /],
+  'an upgrade with a large body': [
+    `${post}Connection: Upgrade\r\nUpgrade: h2c\r\nContent-Length: 100000\r\n\r\n${'x'.repeat(100_000)}`,
+    /^HTTP\/1\.1 403 /,
+  ],
   'a length below zero': [`${post}Content-Length: -1\r\n\r\n`, /^HTTP\/1\.1 400 /],
   'a path with invalid percent-encoding': [
     'GET /api/v1/%zz HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n',
@@ -166,4 +171,19 @@ void t.test('a refused client that keeps sending has time to read the answer, an
     // a lower bound, which a busy machine cannot break
     t.ok(systemClock.monotonicMs() - startMs > 400, `${name}: no early reset`);
   }
+});
+
+void t.test('a request that offers an upgrade keeps its body', async (t) => {
+  const server = await startTestServer();
+  t.teardown(() => server.stop());
+  const path = '/api/v1/namespaces/default/configmaps';
+  await server.admin.request('POST', path, { body: { metadata: { name: 'a' } } });
+  const tls = { ca: server.ca.cert, ...(await server.ca.issue('O=system:masters,CN=ada')) };
+  const client = http1Client(server.server.port, tls);
+  t.teardown(() => client.close());
+  const headers = { connection: 'Upgrade', upgrade: 'h2c', 'transfer-encoding': 'chunked' };
+  const deletion = client.begin('DELETE', `${path}/a`, { ...headers, 'content-type': 'application/json' });
+  deletion.request.end('{"dryRun": ["All"]}');
+  t.equal((await deletion.answer).code, 200);
+  t.equal((await server.admin.request('GET', `${path}/a`)).status, 200);
 });

@@ -8,7 +8,7 @@ import { systemClock } from '../../base/clock.ts';
 import { headerBytesMax } from '../../base/http/http-limits.ts';
 import { parseFromStream } from '../../base/http/parse-from-stream.ts';
 import { refuseUnreadable } from '../../base/http/refuse-unreadable.ts';
-import { upgradeResponse } from '../../base/http/upgrade-response.ts';
+import { mayUpgrade, upgradeResponse } from '../../base/http/upgrade-response.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { parseHead } from './parsed-head.ts';
 import type { IncomingRequest } from './http-context.ts';
@@ -101,6 +101,7 @@ export class Http1Requests {
         ...tls,
         ALPNProtocols: ['h2', 'http/1.1'],
         maxHeaderSize: headerBytesMax,
+        shouldUpgradeCallback: mayUpgrade,
         headersTimeout: headersTimeoutMs,
         requestTimeout: 0, // `bodyTimeoutMs` applies instead
         keepAliveTimeout: idleTimeoutMs,

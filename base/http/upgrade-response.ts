@@ -21,3 +21,10 @@ export function upgradeResponse(request: IncomingMessage, socket: Socket): Serve
   // close the connection after the response, even if the client keeps it open
   return response.once('finish', () => socket.destroySoon());
 }
+
+/**
+ * The `shouldUpgradeCallback` for every server that handles upgrades. A request with a body is served as an ordinary
+ * one. Otherwise Node.js would hand over a stream that is not a socket, and the body would be ignored.
+ */
+export const mayUpgrade = ({ headers }: IncomingMessage): boolean =>
+  headers['transfer-encoding'] === undefined && Number(headers['content-length'] ?? 0) === 0;

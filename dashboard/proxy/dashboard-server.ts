@@ -6,6 +6,7 @@ import type { Duplex } from 'node:stream';
 import type { WebSocket } from 'ws';
 import { systemClock } from '../../base/clock.ts';
 import { refuseUnreadable } from '../../base/http/refuse-unreadable.ts';
+import { mayUpgrade } from '../../base/http/upgrade-response.ts';
 import { offeredWebSocketProtocols, webSocketOf } from '../../base/http/web-socket-server.ts';
 import { endedCode, keyPrefix, linkPrefix, notAdmittedCode, protocolName, type Welcome } from '../model/messages.ts';
 import { Admission, fileRefusal, originOf, socketRefusal } from './admission.ts';
@@ -15,6 +16,9 @@ import { Tab } from './tab.ts';
 
 const tabsMax = 50;
 const flushMs = 1000;
+
+const asksForWebSocket = (request: IncomingMessage): boolean =>
+  mayUpgrade(request) && request.headers.upgrade?.toLowerCase() === 'websocket';
 
 export interface DashboardOptions {
   /** 0: any free port */
@@ -70,7 +74,9 @@ export class DashboardServer {
   private constructor(options: DashboardOptions) {
     this.#options = options;
     this.#files = readPageFiles(options.pageFolder);
-    this.#server = createServer((request, response) => void this.#answer(request, response));
+    this.#server = createServer({ shouldUpgradeCallback: asksForWebSocket }, (request, response) => {
+      void this.#answer(request, response);
+    });
     this.#server.on('clientError', refuseUnreadable);
     this.#server.on('upgrade', (request, socket, head) => void this.#upgrade(request, socket, head));
     this.#server.on('connection', (socket) => {

@@ -1,6 +1,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
+import { headerBytesMax } from '../../base/http/http-limits.ts';
 import { parseFromStream } from '../../base/http/parse-from-stream.ts';
 import { refuseUnreadable } from '../../base/http/refuse-unreadable.ts';
 import { type HttpHandler, type HttpRequest, cancelledError } from './server.ts';
@@ -18,7 +19,8 @@ export class Http1 {
   readonly #server: Server;
 
   constructor(handler: HttpHandler) {
-    const options = { headersTimeout: headersTimeoutMs, requestTimeout: requestTimeoutMs, keepAliveTimeout: idleMs };
+    const times = { headersTimeout: headersTimeoutMs, requestTimeout: requestTimeoutMs, keepAliveTimeout: idleMs };
+    const options = { ...times, maxHeaderSize: headerBytesMax };
     this.#server = createServer(options, (request, response) => void serve(handler, request, response));
     this.#server.on('clientError', refuseUnreadable);
     // we never call listen(), so emit 'listening': Node.js needs it to enforce the timeouts and track connections

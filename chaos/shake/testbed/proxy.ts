@@ -3,7 +3,9 @@ import type { IncomingMessage } from 'node:http';
 import { connect, createSecureServer } from 'node:http2';
 import type { ClientHttp2Session, ClientHttp2Stream, Http2ServerRequest, Http2ServerResponse } from 'node:http2';
 import type { AddressInfo, Socket } from 'node:net';
+import { headerBytesMax } from '../../../base/http/http-limits.ts';
 import { parseFromStream } from '../../../base/http/parse-from-stream.ts';
+import { mayUpgrade } from '../../../base/http/upgrade-response.ts';
 import { encodeWatchEvent, frame, protobufMediaType } from '../../../api/codec/protobuf.ts';
 import { parseRequestInfo, type RequestInfo } from '../../../apiserver/request/request-info.ts';
 import { readAtMost } from '../../../base/http/read-at-most.ts';
@@ -37,8 +39,10 @@ interface OpenWatch {
 }
 
 const bodyBytesMax = 256 * 1024 * 1024;
+/** as in the API server */
+const http1Options = { maxHeaderSize: headerBytesMax, keepAliveTimeout: 90_000, shouldUpgradeCallback: mayUpgrade };
 const hopByHop =
-  /^(:|(connection|keep-alive|transfer-encoding|host|te|upgrade|http2-settings|expect|accept-encoding)$)/;
+  /^(:|(connection|proxy-connection|keep-alive|transfer-encoding|host|te|upgrade|http2-settings|expect|accept-encoding)$)/;
 
 const forwardedHeaders = (headers: Headers): Headers =>
   Object.fromEntries(Object.entries(headers).filter(([name]) => !hopByHop.test(name)));
@@ -99,7 +103,7 @@ export class Proxy {
     this.#upstream = { url, ca: tls.ca };
     const tunnels = new Tunnels(url, tls.ca, (pod, command) => this.answerExec(pod, command));
     this.#server = createSecureServer(
-      { cert: tls.cert, key: tls.key, allowHTTP1: true, noDelay: true },
+      { cert: tls.cert, key: tls.key, allowHTTP1: true, http1Options, noDelay: true },
       (request, response) => {
         this.#serve(request, response).catch(() => response.destroy());
       },
@@ -185,7 +189,8 @@ export class Proxy {
     read: (source: ClientHttp2Stream, code: number, headers: Headers) => Promise<T>,
   ): Promise<T> {
     if (this.#session === undefined || this.#session.closed || this.#session.destroyed) {
-      this.#session = connect(this.#upstream.url, { ca: this.#upstream.ca }).on('error', () => {});
+      const options = { ca: this.#upstream.ca, strictSingleValueFields: false };
+      this.#session = connect(this.#upstream.url, options).on('error', () => {});
     }
     this.underWay++;
     try {

@@ -32,13 +32,18 @@ export class Tunnels {
 
   /** If the API server refuses the request, resolves with its HTTP status code. */
   async serve(
-    { url: path, method = 'GET', rawHeaders, headers }: IncomingMessage,
+    { url: path, method = 'GET', rawHeaders, headers, headersDistinct }: IncomingMessage,
     socket: Duplex,
     head: Buffer,
   ): Promise<number | undefined> {
     const asked = new URL(`${this.#server}${path}`);
     const pod = /\/pods\/([^/]+)\/exec$/.exec(asked.pathname)?.[1];
-    const own = { ...upgradeHeaders(rawHeaders), authorization: headers.authorization ?? '' };
+    const impersonation = Object.entries(headersDistinct).filter(([name]) => name.startsWith('impersonate-'));
+    const own = {
+      ...upgradeHeaders(rawHeaders),
+      ...Object.fromEntries(impersonation),
+      authorization: headers.authorization ?? '',
+    };
     const dial = (url: URL) => dialUpgrade({ url, method, headers: own, tls: { ca: this.#ca }, timeoutMs });
     let other = await dial(asked);
     const isRefused = other.kind === 'answered' && refusalCodes.includes(other.code);

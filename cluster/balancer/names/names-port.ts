@@ -5,6 +5,7 @@ import { createServer as createTcpServer, type Socket, type Server as TcpServer 
 import { maybeReadJson } from '../../../base/files/read-json.ts';
 import { headerBytesMax } from '../../../base/http/http-limits.ts';
 import { refuseUnreadable } from '../../../base/http/refuse-unreadable.ts';
+import { mayUpgrade } from '../../../base/http/upgrade-response.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { Log } from '../../../base/log.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
@@ -78,7 +79,8 @@ const listenAtV6 = (server: Server, port: number, log: Log): Promise<TcpServer |
   });
 
 /** Some clients, such as Java's, offer HTTP/2 or TLS with ordinary requests, and continue with HTTP/1.1 otherwise. */
-const needsUpgrade = ({ headers }: IncomingMessage): boolean => !/^(h2c|tls)\b/i.test(headers.upgrade ?? '');
+const needsUpgrade = (request: IncomingMessage): boolean =>
+  mayUpgrade(request) && !/^(h2c|tls)\b/i.test(request.headers.upgrade ?? '');
 
 /** Opens the port that serves Services by host name. On the first request, `load` creates the handler. */
 export async function serveNamesPort(

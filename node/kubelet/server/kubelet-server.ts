@@ -5,7 +5,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import { requestVerbs } from '../../../api/meta/request-verbs.ts';
 import { headerBytesMax } from '../../../base/http/http-limits.ts';
 import { parseFromStream } from '../../../base/http/parse-from-stream.ts';
-import { upgradeResponse } from '../../../base/http/upgrade-response.ts';
+import { mayUpgrade, upgradeResponse } from '../../../base/http/upgrade-response.ts';
 import { refuseUnreadable } from '../../../base/http/refuse-unreadable.ts';
 import { setTrustingContext } from '../../../base/crypto/trusted-certificates.ts';
 import { messageOf } from '../../../client/api-errors.ts';
@@ -80,6 +80,7 @@ export class KubeletServer {
         rejectUnauthorized: false,
         headersTimeout: headersTimeoutMs,
         maxHeaderSize: headerBytesMax,
+        shouldUpgradeCallback: mayUpgrade,
         keepAlive: true, // or else the quiet streams of a vanished client would stay open forever
         keepAliveInitialDelay: 180_000,
       },

@@ -4,6 +4,7 @@ import type { AddressInfo } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { createWebSocketStream } from 'ws';
 import type { Clock } from '../../../base/clock.ts';
+import { mayUpgrade } from '../../../base/http/upgrade-response.ts';
 import { listenUnix } from '../../../base/net/unix-socket.ts';
 import { offeredWebSocketProtocols, webSocketOf } from '../../../base/http/web-socket-server.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
@@ -77,7 +78,7 @@ export class StreamingServer {
   #port = 0;
   readonly #waiting = new Map<string, { readonly streaming: Streaming; readonly cancel: () => void }>();
   readonly #sockets = new Set<Duplex>();
-  readonly #server = createServer((_request, response) => {
+  readonly #server = createServer({ shouldUpgradeCallback: mayUpgrade }, (_request, response) => {
     response
       .writeHead(400, { 'content-type': 'text/plain' })
       .end('unable to upgrade: missing upgrade headers in request');
