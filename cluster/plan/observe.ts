@@ -16,6 +16,7 @@ import { hasRouter } from '../processes/own-components.ts';
 import {
   buildOf,
   everyComponent,
+  hasNoClients,
   notedDamageOf,
   oldSettingsOf,
   runningComponents,
@@ -44,6 +45,8 @@ export interface Observed {
   readonly withoutBuildId: readonly string[];
   /** the running components that were started from a different installation of Kuorum */
   readonly outdated: readonly string[];
+  /** the running replicas whose API server a command has stopped, in order to restart or remove them */
+  readonly withoutApi?: readonly string[];
   /** for each running component, the old values that it still uses for settings that have changed since its start */
   readonly oldSettings?: readonly KeyValues[];
   /** the membership of each replica. Replicas without an entry are ordinary voters */
@@ -81,6 +84,7 @@ export function observe(layout: Layout, existing: Layout | undefined): Observed 
     halts: haltsOf(layout),
     outdated: running.filter((name) => buildOf(layout, name) !== ownBuild()),
     withoutBuildId: running.filter((name) => buildOf(layout, name) === undefined),
+    withoutApi: running.filter((name) => hasNoClients(layout, name)),
     oldSettings: running.map((name) => oldSettingsOf(layout, name)),
     members: hasOwnStore(layout.config) ? members : {},
     halfJoined: layout.replicas

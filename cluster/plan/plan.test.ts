@@ -66,6 +66,10 @@ const first = except('replica-2', 'replica-3');
 
 const cases: Record<string, [observed: Partial<Observed>, steps: string[], wanted?: Wanted]> = {
   'a new cluster': [absent, [saveNew, certificates, kubeconfig, ...start(all), wait(all), objects]],
+  'a replica that an interrupted upgrade has left without an API server': [
+    { processes: run(all), withoutApi: ['replica-2'] },
+    [...unchanged, 'restart replica-2', wait(all), ...inApi],
+  ],
   'a new cluster from a snapshot': [
     absent,
     [saveNew, 'fill the store from a.db', certificates, kubeconfig, ...start(all), wait(all), ...restoredInApi],

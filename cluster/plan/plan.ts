@@ -54,6 +54,16 @@ const haltedNodes = ({ fleet }: Layout, observed: Observed, ...halts: Halt[]): s
     ? []
     : fleet.map(({ name }) => name).filter((name) => halts.some((halt) => observed.halts?.[name] === halt));
 
+/** Finishes the restarts of an interrupted upgrade. They wait for the other replicas, if those can serve at all. */
+function unfinishedRestarts(layout: Layout, observed: Observed): Step[] {
+  const replicas = (observed.withoutApi ?? []).filter(
+    (name) => stateIn(observed, name) === 'running' && observed.members[name] === undefined,
+  );
+  const voters = replicasThat(layout, observed, undefined).length + votersElsewhere(layout).length;
+  const allowsOutage = voters - replicas.length <= voters / 2;
+  return replicas.map((component) => ({ do: 'restart', component, leads: false, allowsOutage }));
+}
+
 /** Starts the stopped components. Replicas without data wait until the others are ready. Removed ones stay down. */
 function processSteps(layout: Layout, observed: Observed): Step[] {
   const isRouterDown = observed.needsRouter && stateIn(observed, routerName) !== 'running';
@@ -81,6 +91,7 @@ function processSteps(layout: Layout, observed: Observed): Step[] {
     })),
     ...replicasThat(layout, observed, 'lost').map((replica): Step => ({ do: 'skip-lost', replica })),
     ...when(layout.config.machines !== undefined, { do: 'meet-machines' }),
+    ...unfinishedRestarts(layout, observed),
     { do: 'wait', components: [...components, ...paused] },
     ...when(known.length > 0 || mayFindDamage, { do: 'heal', known }),
   ];
