@@ -61,7 +61,7 @@ const http1: Readonly<Record<string, readonly [text: string, outcome: RegExp]>> 
   'two Content-Lengths': [`${post}Content-Length: 4\r\nContent-Length: 5\r\n\r\nabcde`, /^HTTP\/1\.1 400 /],
   'an upgrade with a large body': [
     `${post}Connection: Upgrade\r\nUpgrade: h2c\r\nContent-Length: 100000\r\n\r\n${'x'.repeat(100_000)}`,
-    /^HTTP\/1\.1 403 /,
+    /^HTTP\/1\.1 401 /,
   ],
   'a length below zero': [`${post}Content-Length: -1\r\n\r\n`, /^HTTP\/1\.1 400 /],
   'a path with invalid percent-encoding': [

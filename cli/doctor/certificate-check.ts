@@ -44,7 +44,7 @@ const exposedSecrets = ({ dataDir }: Layout): string[] =>
 /** Checks the files that the cluster uses, and ignores all others in the PKI folder. */
 export function checkCertificates(layout: Layout, nowMs = systemClock.nowMs()): Finding {
   const { pkiDir } = layout;
-  const authorities = checkAuthorities(layout, runningComponents(layout).length > 0);
+  const authorities = checkAuthorities(layout, runningComponents(layout).length > 0, nowMs);
   if (authorities.state !== 'ok' || !existsSync(join(pkiDir, 'ca.crt'))) return authorities;
   const leaves = Object.keys(leafCertificatesOf(layout));
   const unusable = leaves.flatMap((name) => unusableFileOf(pkiDir, name));
@@ -53,11 +53,6 @@ export function checkCertificates(layout: Layout, nowMs = systemClock.nowMs()): 
     return certificate === undefined ? [] : { name: `${name}.crt`, endMs: Date.parse(certificate.validTo) };
   });
   const expired = ends.filter(({ endMs }) => endMs < nowMs).map(({ name }) => name);
-  const authority = caNames.find((name) => expired.includes(`${name}.crt`));
-  if (authority !== undefined) {
-    const mend = `kuorum down && rm ${shellQuote(pkiDir)}/${authority}.* && kuorum up`;
-    return fault('certificates', `the authority ${authority}.crt has expired`, mend);
-  }
   if (unusable.length > 0) {
     // a cluster of an older version lacks some certificates, and works without them
     const report = unusable.some((file) => existsSync(join(pkiDir, file))) ? fault : warning;

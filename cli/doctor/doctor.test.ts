@@ -100,7 +100,7 @@ void t.test('doctor finds crashed components, expired certificates and data of a
   const now = systemClock.nowMs();
   t.hasStrict(checkCertificates(layout, now), { state: 'ok' });
   t.match(checkCertificates(layout, now + 400 * dayMs), { state: /^warning$/, text: /admin\.crt/, mend: 'kuorum up' });
-  t.match(checkCertificates(layout, now + 4000 * dayMs), { state: /^fault$/, text: /authority .*ca\.crt has expired/ });
+  t.match(checkCertificates(layout, now + 4000 * dayMs), { state: /^fault$/, text: /expired.*: ca.crt, etcd-ca.crt/ });
   t.hasStrict(checkClock(layout, now), { state: 'ok' });
   t.match(checkClock(layout, now - dayMs), { state: /^fault$/, mend: /timedatectl/ });
 });

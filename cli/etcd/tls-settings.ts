@@ -56,7 +56,8 @@ async function pathsFrom(values: FlagValues, port: Port): Promise<(TlsPaths & { 
     client: prefix === '' ? undefined : values.pair('peer-client-cert-file', 'peer-client-key-file'),
   };
   if (named !== undefined) return { ...named, ...common, isSelfSigned: false };
-  if (needs === undefined) return undefined;
+  // a member with plain peer URLs still needs a certificate to dial peers that use TLS
+  if (needs === undefined && !(auto && prefix === 'peer-')) return undefined;
   if (!auto) throw new UserError(`${needs} needs --${prefix}cert-file and --${prefix}key-file`);
   const dir = join(dataDir, 'fixtures', prefix === '' ? 'client' : 'peer');
   const made = await selfSigned(dir, hostsOf(urls), values.number('self-signed-cert-validity'));

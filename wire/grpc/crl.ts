@@ -11,10 +11,14 @@ const plain = (serial: string): string => serial.toLowerCase().replace(/^0+(?=.)
 /** Returns the serial number of the certificate or of an intermediate CA above it, if that is revoked. */
 export type FindRevoked = (certificate: DetailedPeerCertificate) => string | undefined;
 
-/** Reads a certificate revocation list (DER or PEM). Throws if it is invalid. */
+/** Reads one certificate revocation list in DER, or several in PEM. Throws if one is invalid. */
 export function readRevocations(content: Buffer): FindRevoked {
-  const pem = content.toString('latin1').includes('-----BEGIN');
-  const list = new x509.X509Crl(pem ? content.toString('latin1') : new Uint8Array(content));
+  const blocks = content.toString('latin1').match(/-----BEGIN X509 CRL[^]*?-----END X509 CRL-----/g);
+  const lists = (blocks ?? [new Uint8Array(content)]).map((each) => revocationsIn(new x509.X509Crl(each)));
+  return (leaf) => lists.map((findRevoked) => findRevoked(leaf)).find((serial) => serial !== undefined);
+}
+
+function revocationsIn(list: x509.X509Crl): FindRevoked {
   // RFC 5280 (5.1.2.5) requires `nextUpdate`. Without it, the parser would find no revoked certificates
   if (list.nextUpdate === undefined) throw new Error('a certificate revocation list must have a nextUpdate field');
   const serials = new Set(list.entries.map(({ serialNumber }) => plain(serialNumber)));

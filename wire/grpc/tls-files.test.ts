@@ -192,7 +192,7 @@ for (const [name, serve] of [
     const { serialNumber } = new x509.X509Certificate(team.cert);
     files.write('list.crl', await list([serialNumber], 'CN=team'));
     t.equal(await ask(port, authority, chain), 'hello', 'a client of the intermediate had the same serial number');
-    files.write('list.crl', await list([serialNumber]));
+    files.write('list.crl', `${await list([], 'CN=other')}\n${await list([serialNumber])}`);
     t.match(await ask(port, authority, chain), /UNAVAILABLE|is revoked/, 'a revoked intermediate CA');
     if (name === 'lean') {
       t.match(

@@ -30,3 +30,10 @@ void t.test('a write that an alarm of the store refuses gives a warning at once'
     /^Warning: cannot write it: the store has reached its quota/,
   ]);
 });
+
+void t.test('an object that cannot be decrypted gives a warning at once', async (t) => {
+  const said: string[] = [];
+  const step = () => Promise.reject(new ApiError(500, '', 'unable to transform key "/registry/a": no matching key'));
+  await unlessRefused('read it', step, (line) => void said.push(line));
+  t.match(said, [/^Warning: cannot read it: unable to transform/]);
+});

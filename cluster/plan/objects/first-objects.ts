@@ -16,7 +16,11 @@ import { ensureServiceProxyRights } from './service-proxy-rights.ts';
 const timeoutMs = 120_000;
 const pauseMs = 1_000;
 
-const isRefused = (error: unknown): boolean => isRefusedWrite(error) || alarmBehind(messageOf(error)) !== undefined;
+/** True if admission or an alarm refuses the request, or if a stored object cannot be decrypted. */
+const isRefused = (error: unknown): boolean =>
+  isRefusedWrite(error) ||
+  alarmBehind(messageOf(error)) !== undefined ||
+  /unable to (decode|transform) key/.test(messageOf(error));
 
 const mayWorkLater = (error: unknown): boolean =>
   error instanceof ApiError && (error.code === 0 || error.code >= 500) && !isRefused(error);
@@ -38,8 +42,7 @@ export async function untilAnswered<T>(step: () => Promise<T>, clock = systemClo
 }
 
 /**
- * Runs a step that writes objects, and only warns if admission or an alarm refuses it. The user needs a running cluster
- * to remove the cause.
+ * Runs a step that uses the API, and only warns if it is refused. The user needs a running cluster to remove the cause.
  */
 export const unlessRefused = (what: string, step: () => Promise<void>, say: ReportProgress): Promise<void> =>
   untilAnswered(step).catch((error: unknown) => {

@@ -14,7 +14,7 @@ import { everStarted, lossText } from '../../members/lost-replicas.ts';
 import { storeWarnings } from '../start/store-warnings.ts';
 import { removeFence } from '../../members/recovery-fence.ts';
 import { drainNodes, nodesText } from '../objects/drain-nodes.ts';
-import { ensureFirstObjects, unlessRefused, untilAnswered } from '../objects/first-objects.ts';
+import { ensureFirstObjects, unlessRefused } from '../objects/first-objects.ts';
 import { checkRestoredRanges } from '../objects/restored-ranges.ts';
 import { copyRestoredVolumes, noteVolumeFolders } from '../objects/restored-volumes.ts';
 import { ensureWantedNodes } from '../objects/wanted-nodes.ts';
@@ -184,8 +184,9 @@ export const copyVolumes: StepKind<{ mayBeEmpty: boolean }> = {
   text: () => 'copy any volumes of the restored backup that are missing here',
   async perform({ mayBeEmpty }, { layout, client, progress, say }) {
     const copied = (from: string, ms: number): void => progress('volume', `copied from ${from} `, ms);
-    await copyRestoredVolumes(client(), layout, say, copied, mayBeEmpty);
-    await untilAnswered(() => checkRestoredRanges(client(), layout, say));
+    const copy = (): Promise<void> => copyRestoredVolumes(client(), layout, say, copied, mayBeEmpty);
+    await unlessRefused("copy the backup's volumes", copy, say);
+    await unlessRefused("check the backup's address ranges", () => checkRestoredRanges(client(), layout, say), say);
   },
 };
 

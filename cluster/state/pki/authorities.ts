@@ -1,6 +1,7 @@
 import { createPrivateKey } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { systemClock } from '../../../base/clock.ts';
 import { type Finding, fault, ok, warning } from '../../../base/system/finding.ts';
 import { shellQuote } from '../../../base/text/shell-quote.ts';
 import { otherMachines } from '../config/machine-table.ts';
@@ -28,14 +29,23 @@ const dependentsOf = (files: readonly string[]): string[] => [
   ...(files.includes('sa.key') ? ['service account tokens'] : []),
 ];
 
+/** The CAs are made together, so they usually expire together. */
+function expiryOf(dir: string, nowMs: number): Finding | undefined {
+  const expired = caNames.filter((name) => Date.parse(readCertificate(dir, name)?.validTo ?? '') < nowMs);
+  if (expired.length === 0) return undefined;
+  const files = expired.map((name) => `${name}.crt`).join(', ');
+  const mend = ['kuorum down', ...expired.map((name) => `rm ${shellQuote(dir)}/${name}.*`), 'kuorum up'].join(' && ');
+  return fault('certificates', `expired, unless this machine's clock is wrong: ${files}`, mend);
+}
+
 /**
  * Checks the CAs and the signing key for tokens. `up` creates missing ones, and a warning announces that. It is a fault
  * if running components or other machines still trust the old ones, or if a file is damaged and may yet be restored.
  */
-export function checkAuthorities(layout: Layout, isRunning: boolean): Finding {
+export function checkAuthorities(layout: Layout, isRunning: boolean, nowMs = systemClock.nowMs()): Finding {
   const { pkiDir: dir, config } = layout;
   const files = unusableFiles(layout);
-  if (files.length === 0) return ok('certificates', 'the authorities are intact');
+  if (files.length === 0) return expiryOf(dir, nowMs) ?? ok('certificates', 'the authorities are intact');
   const problem = `missing or damaged in ${dir}: ${files.join(', ')}`;
   // a machine that is about to join has no state file, and will get the authorities from the others
   const others = existsSync(layout.stateFile) ? otherMachines(config.machines) : [];

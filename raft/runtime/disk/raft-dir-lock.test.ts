@@ -56,7 +56,7 @@ void t.test('a link to a missing log is refused with its target, and leaves no l
   rmSync(join(folder, 'log'), { recursive: true });
   t.equal(
     await outcomeOf(dir),
-    `${folder} keeps its log in ${join(folder, 'log')}, which is missing. Mount or restore that folder`,
+    `${folder} keeps its log in ${join(folder, 'log')}, which is missing. Mount or restore that folder. For a new or restored member, create it empty`,
   );
   t.strictSame(readdirSync(dir), ['wal']);
 });

@@ -32,7 +32,7 @@ function claimLinkedLog(dir: string): void {
   if (lstatSync(link, { throwIfNoEntry: false })?.isSymbolicLink() !== true) return;
   if (isMissing(link)) {
     throw new UserError(
-      `${dirname(dir)} keeps its log in ${readlinkSync(link)}, which is missing. Mount or restore that folder`,
+      `${dirname(dir)} keeps its log in ${readlinkSync(link)}, which is missing. Mount or restore that folder. For a new or restored member, create it empty`,
     );
   }
   checkLogOwner(dir);

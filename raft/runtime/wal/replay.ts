@@ -63,7 +63,7 @@ export class WalReplay {
     if (metadata.nodeId !== nodeId) {
       throw new WrongDataDirError(
         `${file} belongs to member ${metadata.nodeId}, but this member is ${nodeId}. ` +
-          'Two members must not share a data directory: specify the directory of this member.',
+          'Two members must not share a data directory: specify the directory of this member. The same holds for --wal-dir.',
       );
     }
     return undefined;

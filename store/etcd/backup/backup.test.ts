@@ -407,3 +407,16 @@ void t.test('a restore skips the writes in the WAL that etcd refused because of 
     t.hasStrict(restored, { fromLog, revision: 1 + fromLog }, name);
   }
 });
+
+void t.test('--force-new-cluster applies to a restored member that has never started', async (t) => {
+  const cluster = await TestCluster.start(1);
+  const { options, remove } = await reserveOptions(3);
+  const [one] = options;
+  const file = await saveTo(join(dirname(one!.dataDir), 'backup.db'), cluster.clientUrl(0));
+  await cluster.stop();
+  await restoreBackup({ file, dataDir: one!.dataDir, bootstrap: bootstrapOf(one!) });
+  const member = await startEtcdMember({ ...one!, forceNewCluster: true });
+  t.teardown(() => member.stop().then(remove));
+  await member.ready;
+  t.equal(member.describe().members.length, 1);
+});

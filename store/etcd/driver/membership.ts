@@ -13,8 +13,8 @@ export class MemberRemovedError extends Error {
   constructor(id: string, dataDir: string) {
     super(
       `the member has been permanently removed from the cluster: member ${id} cannot rejoin. ` +
-        `Move ${dataDir} away, and add a new member in its place. If --force-new-cluster removed it by mistake, ` +
-        'its data may be the newest: see docs/guides/recovery.md',
+        `Move ${dataDir} away, empty its --wal-dir if it has one, and add a new member in its place. ` +
+        'If --force-new-cluster removed it by mistake, its data may be the newest: see docs/guides/recovery.md',
     );
   }
 }

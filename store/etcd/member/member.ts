@@ -6,7 +6,7 @@ import type { EtcdMemberOptions } from '../options/member-options.ts';
 import { systemMemberPlatform, type MemberPlatform } from './member-platform.ts';
 import { openMember } from './open-member.ts';
 import type { EtcdMember } from './etcd-member.ts';
-import { holdsMember } from './survivor.ts';
+import { holdsMember, holdsOnlyStore } from './survivor.ts';
 import { checkOwner } from '../peers/member-identity.ts';
 
 export type { EtcdMemberOptions } from '../options/member-options.ts';
@@ -47,11 +47,13 @@ export async function startEtcdMember(
 ): Promise<EtcdMember> {
   const { dataDir, log } = given;
   checkDataVersion(dataDir);
-  const options = given.forceNewCluster && holdsMember(dataDir) ? await continueAlone(given) : given;
   const stamping: MemberPlatform = {
     ...platform,
     openBackend: (dir) => openStamped(dataDir, () => platform.openBackend(dir, log)),
   };
+  // a restored member gets its log at its first start, and the other members can be removed only through a log
+  if (given.forceNewCluster && holdsOnlyStore(dataDir)) await (await openMember(given, stamping)).stop();
+  const options = given.forceNewCluster && holdsMember(dataDir) ? await continueAlone(given) : given;
   if (options.grpcServer !== 'grpc-js') return openMember(options, stamping);
   // load grpc-js only if the options select it
   const { serveGrpcJs: serve } = await import('../../../wire/grpc/grpc-js-server.ts');

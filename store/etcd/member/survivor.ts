@@ -54,6 +54,8 @@ const storeDir = (dataDir: string): string => join(dataDir, 'store');
 /** False only if a member's store or log is missing from the directory. Unreadable data may still be there. */
 export const holdsMember = (dataDir: string): boolean => !isMissing(storeDir(dataDir)) && !isMissing(raftDir(dataDir));
 
+export const holdsOnlyStore = (dataDir: string): boolean => !isMissing(storeDir(dataDir)) && !holdsMember(dataDir);
+
 /** The directory is readable, but holds no current member of a cluster. */
 class NoMemberError extends Error {
   override name = 'NoMemberError';
