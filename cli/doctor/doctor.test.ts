@@ -119,7 +119,8 @@ void t.test('the commands that doctor suggests name the right files, whatever th
     const pkiDir = join(dir, Array.from({ length: 6 }, () => characters[random.below(characters.length)]).join(''));
     renameSync(layout.pkiDir, pkiDir);
     layout = { ...layout, pkiDir };
-    t.equal(removedBy(checkCertificates(layout, Infinity)), `${pkiDir}/ca.crt\n${pkiDir}/ca.key\n`);
+    const files = ['ca', 'etcd-ca', 'front-proxy-ca'].map((name) => `${pkiDir}/${name}.crt\n${pkiDir}/${name}.key\n`);
+    t.equal(removedBy(checkCertificates(layout, Infinity)), files.join(''));
     renameSync(join(pkiDir, 'ca.key'), join(pkiDir, 'away'));
     t.equal(removedBy(checkCertificates(layout)), `${pkiDir}/ca.crt\n`);
     renameSync(join(pkiDir, 'away'), join(pkiDir, 'ca.key'));

@@ -18,6 +18,7 @@ import type { ReportProgress } from '../../members/set-aside.ts';
 import { runningComponents } from '../../processes/processes.ts';
 import type { Layout } from '../../state/layout/layout.ts';
 import { findState } from '../../state/layout/state.ts';
+import { untilAnswered } from './first-objects.ts';
 
 /** Returns the volumes of the default StorageClass whose last known path is outside the cluster's folder of volumes. */
 async function volumesElsewhere(client: KubeClient, { volumesDir }: Layout): Promise<PersistentVolume[]> {
@@ -47,7 +48,7 @@ export async function copyRestoredVolumes(
   // A multi-machine cluster copied its volumes at its first start, before any machine joined. A volume outside this
   // data folder may now be in use by another machine that shares this disk.
   if (layout.config.machines !== undefined) return;
-  for (const volume of await volumesElsewhere(client, layout)) {
+  for (const volume of await untilAnswered(() => volumesElsewhere(client, layout))) {
     const name = keyOf(volume);
     const from = lastPathOf(volume);
     // any user who may create volumes can choose this path, so copy only from Kuorum's volume folders
