@@ -4,7 +4,7 @@ import type { Log } from '../../base/log.ts';
 import type { Egress } from '../egress/egress.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 import type { RequestContext } from '../request/request-context.ts';
-import { forwardResponse, requestHeaders } from '../streams/forwarding.ts';
+import { forwardResponse, requestHeaders, withEscapedBytes } from '../streams/forwarding.ts';
 import { passUpgrade } from '../streams/pass-upgrade.ts';
 import { userHeaders, type RemoteConnections } from './remote-connections.ts';
 import type { RemoteService } from './remote-services.ts';
@@ -46,7 +46,7 @@ export class ApiProxy {
     try {
       const host = await randomEndpoint(store, egress, service);
       const uri = ctx.uri ?? ctx.info.path;
-      const url = `https://${host}${uri}`;
+      const url = `https://${host}${withEscapedBytes(uri)}`;
       if (ctx.upgrade !== undefined) {
         const target = { url: new URL(url), tls: connections.tlsFor(service), timeoutMs: answerTimeoutMs };
         await passUpgrade(ctx, egress, { ...target, signal: ctx.signal }, userHeaders(ctx.user));

@@ -23,3 +23,23 @@ void t.test('open watches of an extension server do not block other requests', {
     t.equal(answer.statusCode, 200);
   }
 });
+
+void t.test('a GET is sent again if the server closes the connection without an answer', async (t) => {
+  let requests = 0;
+  const server = createServer(await (await TestCa.make()).issue('CN=a'), ({ socket }, response) => {
+    if (++requests === 2) response.end();
+    else socket.destroy();
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const connections = new RemoteConnections({}, new Egress());
+  t.teardown(() => {
+    server.close().closeAllConnections();
+    return connections.close();
+  });
+  const service = { name: 'a', service: 'a', namespace: 'b', insecure: true } as RemoteService;
+  const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+  const ask = (method: 'GET' | 'POST') => connections.ask(service, url, { method, headers: {}, timeoutMs: 30_000 });
+  t.equal((await ask('GET')).statusCode, 200);
+  await t.rejects(ask('POST'));
+  t.equal(requests, 3, 'a write is sent only once');
+});

@@ -77,13 +77,19 @@ export class RemoteConnections {
     },
   ): Promise<Dispatcher.ResponseData> {
     const { method, body, headers, signal, timeoutMs } = options;
-    return this.#agentFor(service).request(url, {
-      method,
-      body,
-      headers,
-      headersTimeout: timeoutMs,
-      bodyTimeout: 0, // watches can be silent for a long time
-      ...(signal && { signal }),
+    const send = (): Promise<Dispatcher.ResponseData> =>
+      this.#agentFor(service).request(url, {
+        method,
+        body,
+        headers,
+        headersTimeout: timeoutMs,
+        bodyTimeout: 0, // watches can be silent for a long time
+        ...(signal && { signal }),
+      });
+    // the server may close an idle connection just as a request is sent on it
+    return send().catch((error: NodeJS.ErrnoException) => {
+      if (method === 'GET' && ['UND_ERR_SOCKET', 'ECONNRESET', 'EPIPE'].includes(error.code ?? '')) return send();
+      throw error;
     });
   }
 

@@ -1,3 +1,4 @@
+import { headerBytesMax } from '../../base/http/http-limits.ts';
 import { readAtMost } from '../../base/http/read-at-most.ts';
 import { goJson } from '../../api/meta/go-text.ts';
 import { withMarkedIntegers } from '../../api/meta/large-integer.ts';
@@ -143,6 +144,7 @@ export class WebhookClient {
       const options: RequestOptions = {
         protocol,
         method: 'POST',
+        maxHeaderSize: headerBytesMax,
         host,
         port,
         path: `${url.pathname}${url.search}`,

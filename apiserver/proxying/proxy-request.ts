@@ -4,7 +4,7 @@ import { usageSelection } from '../../api/pods/usage-ranges.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { splitUri } from '../../base/http/split-uri.ts';
 import { requestPath } from '../egress/request-path.ts';
-import { forwardResponse, requestHeaders } from '../streams/forwarding.ts';
+import { forwardResponse, requestHeaders, withEscapedBytes } from '../streams/forwarding.ts';
 import { admitConnect } from '../endpoints/admit-connect.ts';
 import type { ResourceRequest, VerbHandler } from '../endpoints/resource-request.ts';
 import { kubeletsOf } from './pod-log.ts';
@@ -75,7 +75,7 @@ const proxied =
     const { ctx, entry, services } = request;
     if (!methods.has(ctx.method)) throw newMethodNotAllowed();
     const { path, query } = splitUri(ctx.uri ?? ctx.info.path);
-    const search = query === undefined ? '' : `?${query}`;
+    const search = query === undefined ? '' : `?${withEscapedBytes(query)}`;
     const { prefix, rest } = proxyPath(path, entry.info.namespaced);
     await admitConnect(request, `${entry.info.kind}ProxyOptions`, { path: decodeURIComponent(rest) });
     if (entry.info.resource === 'nodes' && (await answerHistory(request, rest, query ?? ''))) return;

@@ -37,6 +37,10 @@ export function requestHeaders(ctx: RequestContext): Headers {
   return { ...Object.fromEntries(kept), ...addedHeaders(ctx) };
 }
 
+/** Escapes the raw bytes of a request's URI. Each is one character, which `new URL` would encode as UTF-8 again. */
+export const withEscapedBytes = (uri: string): string =>
+  uri.replaceAll(/[\x80-\xff]/g, (byte) => `%${byte.charCodeAt(0).toString(16).toUpperCase()}`);
+
 /** Headers that this server adds to a forwarded request. */
 export function addedHeaders(ctx: RequestContext): Record<string, string> {
   const before = ctx.headers['x-forwarded-for'];

@@ -29,7 +29,9 @@ function passedHeaders({ rawHeaders, headers }: IncomingMessage): [string, strin
   const pairs = rawHeaders.flatMap((name, i): [string, string][] =>
     i % 2 === 0 ? [[name, rawHeaders[i + 1] ?? '']] : [],
   );
-  return pairs.filter(([name]) => !dropped.has(name.toLowerCase()));
+  // Content-Length goes last: after it, Node.js corrupts or refuses bytes above 127 in Content-Disposition
+  const rank = ([name]: [string, string]): number => Number(name.toLowerCase() === 'content-length');
+  return pairs.filter(([name]) => !dropped.has(name.toLowerCase())).sort((a, b) => rank(a) - rank(b));
 }
 
 function grouped(pairs: readonly (readonly [string, string])[]): OutgoingHttpHeaders {

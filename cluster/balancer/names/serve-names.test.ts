@@ -131,6 +131,12 @@ void t.test('Services are reachable by name under .localhost, and cross-site req
   t.hasStrict(headers, { host, 'x-own': '1', 'x-forwarded-host': host, 'x-forwarded-for': '127.0.0.1' });
   t.notOk('te' in headers, 'hop-by-hop headers are not forwarded');
   t.equal(posted.headers['x-name'], 'résumé');
+  const upload = { method: 'PUT', headers: { 'content-length': '4', 'content-disposition': 'name=a' } };
+  t.match(
+    (await ask(port, host, upload, 'text')).text,
+    /"content-disposition".*"content-length"/,
+    'the length is last',
+  );
   const offer = { method: 'POST', headers: { upgrade: 'h2c', connection: 'Upgrade' } };
   t.match((await ask(port, host, offer, 'text')).text, '"body":"text"', 'an offer of HTTP/2 is declined');
 
