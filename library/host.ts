@@ -348,7 +348,7 @@ class HostedCluster implements HostCalls {
   }
 }
 
-/** The command would not find a temporary cluster. */
+/** Advises the method `resume` instead of the command, which would not find a temporary cluster. */
 const withLibraryAdvice = (text: string): string => text.replace(/`kuorum resume ([\w-]+)`/g, "`resume('$1')`");
 
 async function answerTo(cluster: HostedCluster, { id, call, args }: Request): Promise<Answer> {

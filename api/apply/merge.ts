@@ -134,7 +134,7 @@ class ListMerge {
   }
 }
 
-/** Returns a new object, even if nothing changes. May throw ListItemError. Both inputs must match the schema. */
+/** Returns a new object, even if nothing changes. May throw ListItemError. `config` must match the schema. */
 export function mergeObjects(live: object, config: object, schema: TypedSchema): Record<string, unknown> {
   return { ...(mergeValues(live, config, schema) as Record<string, unknown> | undefined) };
 }

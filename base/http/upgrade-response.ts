@@ -22,9 +22,11 @@ export function upgradeResponse(request: IncomingMessage, socket: Socket): Serve
   return response.once('finish', () => socket.destroySoon());
 }
 
+export const hasBody = ({ headers }: IncomingMessage): boolean =>
+  headers['transfer-encoding'] !== undefined || Number(headers['content-length'] ?? 0) > 0;
+
 /**
  * The `shouldUpgradeCallback` for every server that handles upgrades. A request with a body is served as an ordinary
  * one. Otherwise Node.js would hand over a stream that is not a socket, and the body would be ignored.
  */
-export const mayUpgrade = ({ headers }: IncomingMessage): boolean =>
-  headers['transfer-encoding'] === undefined && Number(headers['content-length'] ?? 0) === 0;
+export const mayUpgrade = (request: IncomingMessage): boolean => !hasBody(request);

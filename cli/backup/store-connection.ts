@@ -172,7 +172,9 @@ export class StoreConnection {
     // an alarm without a member ID means that no majority agrees on the data
     const namesThisMember = new RegExp(`^(memberID:(0|${header?.memberId}) +)?alarm:CORRUPT`);
     if (errors.some((error) => namesThisMember.test(error)))
-      throw new Error("the alarm CORRUPT says that this member's data may be wrong");
+      throw new Error(
+        "the alarm CORRUPT says that this member's data may be wrong. `kuorum snapshot save` saves it anyway",
+      );
   }
 
   /** Yields the stream of Maintenance.Snapshot. A slow reader applies backpressure to the member. */

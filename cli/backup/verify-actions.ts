@@ -92,6 +92,17 @@ function differences(loaded: readonly Loaded[]): Fault[] {
   });
 }
 
+/** Like `differences`, but compares with a member that most others agree with, so that it blames the minority. */
+function fewestDifferences(loaded: readonly Loaded[]): Fault[] {
+  let fewest = differences(loaded);
+  for (const reference of loaded.slice(1)) {
+    if (fewest.length <= 1) break;
+    const found = differences([reference, ...loaded.filter((each) => each !== reference)]);
+    if (found.length < fewest.length) fewest = found;
+  }
+  return fewest;
+}
+
 function show(
   name: string,
   { lines, faults, notCompared }: Pick<VerifyReport, 'lines' | 'faults' | 'notCompared'>,
@@ -141,7 +152,7 @@ export async function verify(directory: string): Promise<void> {
     loaded.push({ place, clusterId: identity?.clusterId, state, commitRevision });
   }
   if (targets.length === 0) throw new UserError(`no replica of the cluster in ${directory} has data`);
-  const different = differences(loaded);
+  const different = fewestDifferences(loaded);
   for (const fault of different) print(`${pc.red('damaged')}: ${faultText(fault)}`);
   faults += different.length;
   if (faults > 0) throw new UserError(`found ${counted(faults, 'problem')} in ${directory}`);

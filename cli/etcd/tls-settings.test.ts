@@ -5,11 +5,13 @@ import { readSettings } from './read-settings.ts';
 import { tlsFrom } from './tls-settings.ts';
 import { ciphersOf } from './cipher-suites.ts';
 
+const dataDir = t.testdir();
+
 async function warningsOf(prefix: '' | 'peer-', args: readonly string[], scheme = 'http'): Promise<string[]> {
   const warnings: string[] = [];
   const note = (_: unknown, text: string) => void warnings.push(text);
   const log = { ...silentLog, warn: note, error: note };
-  await tlsFrom(readSettings(args, {}).values, { prefix, urls: [`${scheme}://127.0.0.1:1`], dataDir: 'unused' }, log);
+  await tlsFrom(readSettings(args, {}).values, { prefix, urls: [`${scheme}://127.0.0.1:1`], dataDir }, log);
   return warnings;
 }
 

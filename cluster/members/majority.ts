@@ -58,4 +58,4 @@ export function restartObstacle(
 }
 
 export const outageAdvice = (voters: readonly string[]): string =>
-  `${voters.length < 3 ? 'Add' : 'First run `kuorum up` on machines with stopped replicas, or add'} --allow-outage to accept downtime`;
+  `${voters.length < 3 ? 'Add' : 'First run `kuorum up` on machines with stopped replicas, or add'} --allow-outage to \`kuorum upgrade\` to accept downtime`;

@@ -15,6 +15,8 @@ interface Given {
   readonly cluster?: string;
   /** the members of the committed configuration, if they differ from `members` */
   readonly committed?: string;
+  /** the member that the alarm CORRUPT names */
+  readonly differing?: string;
 }
 
 const votersOnly = (voters: readonly string[]) => ({
@@ -38,6 +40,7 @@ function survivor(name: string, given: Given): Survivor {
     commit,
     commitRevision: revisions[0],
     lastRevision: revisions[1],
+    differing: given.differing ? [idOf(given.differing)] : [],
     confState,
     commitConfState: committed === undefined ? confState : votersOnly(committed.split('').map(idOf)),
     members: new Map(members.split('').map((m) => [idOf(m), { name: m, peerUrls: [], clientUrls: [] }])),
@@ -139,4 +142,13 @@ void t.test('chooseSurvivor accepts a learner as the only survivor', (t) => {
   const { base } = plan(['l', { ...usual, members: 'abl', learners: 'l', last: [6, 2] }]);
   t.equal(base?.memberId, idOf('l'));
   t.end();
+});
+
+void t.test('chooseSurvivor avoids a member whose data differs, or warns of it', async (t) => {
+  const named: Given = { members: 'abcde', last: [12, 3], commit: 12, revisions: [9, 9], differing: 'a' };
+  const shorter: Given = { ...named, last: [11, 3], commit: 11 };
+  t.equal(plan(['a', named], ['b', shorter]).base?.memberId, idOf('b'));
+  const { base, report } = plan(['a', named], ['b', { ...shorter, differing: undefined }]);
+  t.equal(base?.memberId, idOf('a'), 'a member that lacks the alarm may lack writes');
+  t.match(report.join('\n'), 'The alarm CORRUPT says that the data of a is wrong');
 });

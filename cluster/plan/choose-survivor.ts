@@ -89,11 +89,20 @@ const foreignMemberLines = ({ clusterId }: Survivor, findings: readonly Finding[
       : [`${name} belongs to cluster ${found.clusterId}, not to ${clusterId}: replace it with a new member.`],
   );
 
+const differs = ({ differing, memberId }: Survivor): boolean => differing.includes(memberId);
+
+/** No write follows the alarm CORRUPT, so a sound member that has recorded the alarm lacks nothing. */
+function soundSurvivor(all: readonly Survivor[]): Survivor | undefined {
+  const best = bestSurvivor(all);
+  if (best === undefined || !differs(best)) return best;
+  return bestSurvivor(all.filter((each) => each.differing.includes(best.memberId) && !differs(each))) ?? best;
+}
+
 /** Chooses the member to recover from. Also returns the report that `kuorum recover` prints before any change. */
 export function chooseSurvivor(findings: readonly Finding[]): SurvivorChoice {
   const found = ['Surviving data:', ...findings.flatMap(describe), ''];
   const all = survivorsOf(findings);
-  const base = bestSurvivor(all);
+  const base = soundSurvivor(all);
   if (base === undefined) return { base, report: [...found, 'No member has usable data. Restore a backup instead.'] };
   const working = workingCluster(all.filter(({ isRejected }) => !isRejected));
   if (working !== undefined) {
@@ -108,8 +117,13 @@ export function chooseSurvivor(findings: readonly Finding[]): SurvivorChoice {
   }
   const left = new Set(all.map(({ memberId }) => memberId));
   const name = findings.find(({ found: one }) => one === base)!.name;
-  const warning = `Another member said that ${name} was removed. Stop that member's cluster first: its later writes are lost.`;
-  return { base, report: [...found, ...(base.isRejected ? [warning] : []), ...losses(base, name, left)] };
+  const warnings = [
+    base.isRejected &&
+      `Another member said that ${name} was removed. Stop that member's cluster first: its later writes are lost.`,
+    differs(base) &&
+      `The alarm CORRUPT says that the data of ${name} is wrong. If you have a backup, restore that instead.`,
+  ].filter((text) => text !== false);
+  return { base, report: [...found, ...warnings, ...losses(base, name, left)] };
 }
 
 export const highestTermOf = (findings: readonly Finding[]): number =>

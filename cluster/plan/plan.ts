@@ -54,13 +54,14 @@ const haltedNodes = ({ fleet }: Layout, observed: Observed, ...halts: Halt[]): s
     ? []
     : fleet.map(({ name }) => name).filter((name) => halts.some((halt) => observed.halts?.[name] === halt));
 
-/** Finishes the restarts of an interrupted upgrade. They wait for the other replicas, if those can serve at all. */
+/** Finishes the restarts of an interrupted upgrade. They wait for the other replicas, if those could be a majority. */
 function unfinishedRestarts(layout: Layout, observed: Observed): Step[] {
   const replicas = (observed.withoutApi ?? []).filter(
     (name) => stateIn(observed, name) === 'running' && observed.members[name] === undefined,
   );
-  const voters = replicasThat(layout, observed, undefined).length + votersElsewhere(layout).length;
-  const allowsOutage = voters - replicas.length <= voters / 2;
+  const voters = [...replicasThat(layout, observed, undefined), ...votersElsewhere(layout)];
+  const others = voters.filter((name) => !replicas.includes(name) && stateIn(observed, name) !== 'paused');
+  const allowsOutage = others.length <= voters.length / 2;
   return replicas.map((component) => ({ do: 'restart', component, leads: false, allowsOutage }));
 }
 

@@ -3,6 +3,7 @@ import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:
 import type { Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import { headerBytesMax } from '../../../base/http/http-limits.ts';
+import { hasBody } from '../../../base/http/upgrade-response.ts';
 
 /** Hop-by-hop headers, which belong to one connection, not to the message. */
 const hopByHopHeaders = new Set([
@@ -49,9 +50,6 @@ export const forwardedHeaders = ({ headers, socket }: IncomingMessage): Record<s
   'x-forwarded-proto': 'http',
 });
 
-export const hasBody = ({ headers }: IncomingMessage): boolean =>
-  headers['transfer-encoding'] !== undefined || Number(headers['content-length'] ?? 0) > 0;
-
 /**
  * Proxies a request over `connection`, and streams the response back.
  * If the backend does not respond, rejects without writing to `response`. `host` is the name that the backend expects.
@@ -81,6 +79,7 @@ export async function passRequest(
     outgoing.once('response', resolve);
     outgoing.on('error', reject);
   });
+  connection.on('error', () => {}); // Node.js removes its own listener once the response is complete
   response.once('close', () => connection.destroy());
   if (hasBody(incoming)) incoming.pipe(outgoing);
   else outgoing.end();

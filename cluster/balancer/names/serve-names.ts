@@ -3,6 +3,7 @@ import { isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { capitalized } from '../../../base/text/capitalized.ts';
 import { asConnecting } from '../../../base/net/as-connecting.ts';
+import { hasBody } from '../../../base/http/upgrade-response.ts';
 import { abort, joinSockets } from '../../../base/net/join-sockets.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
@@ -17,7 +18,7 @@ import type { DialService } from '../sockets/dial-service.ts';
 import { isLocalOrigin, isPlainLocalhost, localName, nameRoute } from './name-route.ts';
 import type { NamedObjects, ServiceRoute } from './name-route.ts';
 import { knownUrls, pageBody, type Page } from './names-page.ts';
-import { forwardedHeaders, hasBody, passRequest } from './pass-request.ts';
+import { forwardedHeaders, passRequest } from './pass-request.ts';
 import { RecentObjects } from './recent-objects.ts';
 
 const apiTimeoutMs = 10_000;

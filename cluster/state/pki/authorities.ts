@@ -29,13 +29,20 @@ const dependentsOf = (files: readonly string[]): string[] => [
   ...(files.includes('sa.key') ? ['service account tokens'] : []),
 ];
 
+const replacingText = (files: readonly string[]): string =>
+  `New keys keep the cluster's data, but invalidate ${dependentsOf(files).join(' and ')}`;
+
 /** The CAs are made together, so they usually expire together. */
 function expiryOf(dir: string, nowMs: number): Finding | undefined {
   const expired = caNames.filter((name) => Date.parse(readCertificate(dir, name)?.validTo ?? '') < nowMs);
   if (expired.length === 0) return undefined;
-  const files = expired.map((name) => `${name}.crt`).join(', ');
+  const files = expired.map((name) => `${name}.crt`);
   const mend = ['kuorum down', ...expired.map((name) => `rm ${shellQuote(dir)}/${name}.*`), 'kuorum up'].join(' && ');
-  return fault('certificates', `expired, unless this machine's clock is wrong: ${files}`, mend);
+  return fault(
+    'certificates',
+    `expired, unless this machine's clock is wrong: ${files.join(', ')}. ${replacingText(files)}`,
+    mend,
+  );
 }
 
 /**
@@ -59,7 +66,7 @@ export function checkAuthorities(layout: Layout, isRunning: boolean, nowMs = sys
     .map((file) => file.replace(/\.\w+$/, ''))
     .filter((name) => existsSync(join(dir, name === 'sa' ? 'sa.key' : `${name}.crt`)));
   const rejoin = others.length > 0 ? '. The workers must join again' : '';
-  const replacing = `New keys keep the cluster's data, but invalidate ${dependentsOf(files).join(' and ')}${rejoin}`;
+  const replacing = `${replacingText(files)}${rejoin}`;
   if (damaged.length > 0 || isRunning) {
     const removals = damaged.map((name) => `rm ${shellQuote(dir)}/${name}.*`);
     const mend = ['kuorum down', ...removals, 'kuorum up'].join(' && ');

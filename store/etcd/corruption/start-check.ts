@@ -19,7 +19,7 @@ export interface StartCheckParts {
 }
 
 const askTimeoutMs = 2000;
-/** Peers that are still starting may settle which member is right. */
+/** A peer that starts meanwhile may settle which member is right. */
 const attemptsMax = 4;
 const retryMs = 1000;
 
@@ -72,15 +72,15 @@ export async function checkAtStart(parts: StartCheckParts): Promise<void> {
   const found =
     `member ${memberId} (${options.name}) found data inconsistency with peers: ` +
     `the data in ${options.dataDir} at revision ${revision} differs from theirs`;
-  const skip = '--feature-gates=InitialCorruptCheck=false skips this check';
   // not a DataInconsistencyError, which would get this member's data replaced
   if (verdict.kind === 'split') {
     throw new Error(
-      `${found}, and no majority shows which is right. Stop all members, find those with sound data with ` +
-        `\`kuorum verify\`, and start them first; ${skip}`,
+      `${found}, and no majority shows which is right. Stop all members, and find the damaged one with ` +
+        '`kuorum verify`. Move its data away, start the others, and replace it',
     );
   }
   throw new DataInconsistencyError(
-    `${found}. Remove this member and add a new one in its place, or restore the cluster from a backup; ${skip}`,
+    `${found}. Remove this member and add a new one in its place, or restore the cluster from a backup; ` +
+      '--feature-gates=InitialCorruptCheck=false skips this check',
   );
 }

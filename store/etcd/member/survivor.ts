@@ -13,6 +13,8 @@ import {
 import { checkLogOwner } from '../../../raft/runtime/disk/raft-dir-lock.ts';
 import { isBehindSnapshot } from '../../../raft/runtime/log/check-against-state.ts';
 import { readStoreCopy } from '../../backend/store-copy.ts';
+import { alarmKind, alarmsOf } from '../state-machine/alarms.ts';
+import { idToHex } from '../options/member-ids.ts';
 import type { Identity } from '../state-machine/identity.ts';
 import { checkDataVersion } from '../state-machine/data-version.ts';
 import { identityKey, removedKey, readJson } from '../state-machine/records.ts';
@@ -46,6 +48,8 @@ export interface Survivor {
    * member that was started with --force-new-cluster by mistake, so this data may still be the newest
    */
   readonly isRejected: boolean;
+  /** the ids of the members that the alarm CORRUPT names */
+  readonly differing: readonly string[];
 }
 
 const raftDir = (dataDir: string): string => join(dataDir, 'raft');
@@ -122,6 +126,7 @@ export async function readLockedSurvivor(dataDir: string, log: Log): Promise<Sur
     members: state.members,
     removed: state.removed,
     isRejected,
+    differing: alarmsOf(state, alarmKind.corrupt).map(({ memberID }) => idToHex(memberID)),
   };
 }
 
