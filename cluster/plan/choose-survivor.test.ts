@@ -40,6 +40,7 @@ function survivor(name: string, given: Given): Survivor {
     commit,
     commitRevision: revisions[0],
     lastRevision: revisions[1],
+    isRejected: false,
     differing: given.differing ? [idOf(given.differing)] : [],
     confState,
     commitConfState: committed === undefined ? confState : votersOnly(committed.split('').map(idOf)),
