@@ -23,6 +23,7 @@ import { startComponent } from './processes/real-nodes.ts';
 import { endLostNamespaces, stopComponents } from './processes/stop-components.ts';
 import { checkConfig, checkReplicaSettings } from './plan/check-config.ts';
 import { checkKeys, checkKeysOfRunning } from './plan/check-keys.ts';
+import { checkRemovals } from './members/sound-data.ts';
 import { observe } from './plan/observe.ts';
 import { layoutDuring, plan, type Plan } from './plan/plan.ts';
 import { planUpgrade } from './plan/plan-upgrade.ts';
@@ -74,6 +75,8 @@ export class Cluster {
     const planned = plan(wanted, observe(layout, existing));
     if (existing && layout.replicas.some(({ name }) => planned.stopped.includes(name)))
       await checkKeysOfRunning(layout, existing);
+    const leaving = planned.steps.flatMap((step) => (step.do === 'hand-over' ? step.from : []));
+    await checkRemovals(layout, leaving);
     if (planned.stopped.includes('front')) for (const note of checkLimitsToStart()) say(note);
     for (const note of planned.notes) say(note);
     return planned;

@@ -25,6 +25,8 @@ const span = (what: [string, string], from: number, to: number): string =>
 const entries: [string, string] = ['entry', 'entries'];
 const revisions: [string, string] = ['revision', 'revisions'];
 
+const differs = ({ differing, memberId }: Survivor): boolean => differing.includes(memberId);
+
 function describe({ name, found }: Finding): string[] {
   if (typeof found === 'string') return [`  ${name}: unusable: ${found}`];
   const { memberId, log, commit, commitRevision, lastRevision } = found;
@@ -32,6 +34,7 @@ function describe({ name, found }: Finding): string[] {
     `  ${name}: member ${memberId}, last written at ${rfc3339(log.writtenAtMs)}`,
     `    last log entry ${log.lastIndex} (term ${log.lastTerm}), known to be committed up to entry ${commit}`,
     `    store revision ${lastRevision} with all entries, ${commitRevision} with only the committed ones`,
+    ...(differs(found) ? ['    its data differs from that of the majority (alarm CORRUPT)'] : []),
   ];
 }
 
@@ -89,8 +92,6 @@ const foreignMemberLines = ({ clusterId }: Survivor, findings: readonly Finding[
       : [`${name} belongs to cluster ${found.clusterId}, not to ${clusterId}: replace it with a new member.`],
   );
 
-const differs = ({ differing, memberId }: Survivor): boolean => differing.includes(memberId);
-
 /** No write follows the alarm CORRUPT, so a sound member that has recorded the alarm lacks nothing. */
 function soundSurvivor(all: readonly Survivor[]): Survivor | undefined {
   const best = bestSurvivor(all);
@@ -121,7 +122,7 @@ export function chooseSurvivor(findings: readonly Finding[]): SurvivorChoice {
     base.isRejected &&
       `Another member said that ${name} was removed. Stop that member's cluster first: its later writes are lost.`,
     differs(base) &&
-      `The alarm CORRUPT says that the data of ${name} is wrong. If you have a backup, restore that instead.`,
+      `The alarm CORRUPT says that the data of ${name} is wrong, and the recovery clears that alarm. Instead, you can restore a backup, or move this data away and recover from another member.`,
   ].filter((text) => text !== false);
   return { base, report: [...found, ...warnings, ...losses(base, name, left)] };
 }

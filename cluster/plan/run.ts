@@ -9,6 +9,7 @@ import { findState, loadState } from '../state/layout/state.ts';
 import { ChangeLease } from '../members/change-lease.ts';
 import { checkDamage, damageOf, damagedReplicas, replicasToHeal } from '../members/lost-replicas.ts';
 import { quorumOf } from '../members/majority.ts';
+import { checkRemovals } from '../members/sound-data.ts';
 import { adminClient } from '../state/pki/admin-client.ts';
 import { stateOf, noteAborted } from '../processes/processes.ts';
 import { untilStartsSettle } from '../processes/real-nodes.ts';
@@ -91,7 +92,12 @@ export async function planMemberRequest(
   { changeTable }: RunOptions = {},
 ): Promise<Step[]> {
   if (request.do === 'add' || request.do === 'replace') await checkKeysOfRunning(layout, layout);
-  return planMembers(request, await observeMembers(layout, changeTable));
+  const observed = await observeMembers(layout, changeTable);
+  const steps = planMembers(request, observed);
+  const votes = (replica: string): boolean => observed.members.some((each) => each.name === replica && !each.isLearner);
+  if ((request.do === 'remove' || request.do === 'replace') && votes(request.replica))
+    await checkRemovals(layout, [request.replica]);
+  return steps;
 }
 
 function leavingFor({ config }: Layout, request: MemberRequest): ReplicaPlace[] {

@@ -94,14 +94,16 @@ void t.test('`up` heals a damaged replica, and both `status` and an Event report
 
 void t.test('`status`, `doctor` and `why` name the cure for the alarm CORRUPT, and it works', async (t) => {
   const admin = new StoreAdmin(loadState(cluster.dataDir));
-  const { ID } = (await admin.list()).find(({ name }) => name === 'replica-3')!;
+  const { ID } = (await admin.list()).find(({ name }) => name === 'replica-2')!;
   await admin.call('Maintenance/Alarm', { action: alarmAction.activate, memberID: ID, alarm: alarmKind.corrupt });
   for (const command of ['status', 'doctor', 'why'])
-    t.match((await cluster.tryRun(command)).stdout, /all writes fail[^]*`kuorum replace replica-3`/, command);
-  t.match((await cluster.tryRun('replace', 'replica-2')).stderr, 'First run `kuorum replace replica-3`');
+    t.match((await cluster.tryRun(command)).stdout, /all writes fail[^]*`kuorum replace replica-2`/, command);
+  for (const words of ['replace replica-3', 'replace replica-3 --dry-run', 'scale --replicas 1'])
+    t.match((await cluster.tryRun(...words.split(' '))).stderr, '`kuorum replace replica-2`', words);
+  t.equal(loadState(cluster.dataDir).config.replicas, 3, 'the refused change is not left pending');
   await cluster.run('stop', 'replica-1');
   await cluster.run('start', 'replica-1');
-  await cluster.run('replace', 'replica-3');
+  await cluster.run('replace', 'replica-2');
   t.match(await cluster.kubectl(['create', 'configmap', 'after-alarm']), /created/);
 });
 

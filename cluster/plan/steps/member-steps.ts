@@ -16,6 +16,7 @@ import { doWork } from '../../members/changes/unfinished-work.ts';
 import { type Layout, type ReplicaPlace, everyPlace, replicaNamed } from '../../state/layout/layout.ts';
 import { loadState, updateState } from '../../state/layout/state.ts';
 import { type Healing, healingText, healingsOf, isRejoining, noteHealing } from '../../members/damage.ts';
+import { leadWithSoundData, refuseLosingSoundData } from '../../members/sound-data.ts';
 import { damagesOf, everStarted, hasLog, hasNoLog, noteStarted, replicasToHeal } from '../../members/lost-replicas.ts';
 import { replicaRoles, setReplicaRole, staysLearner } from '../../members/replica-roles.ts';
 import { keepCopy, setAside } from '../../members/set-aside.ts';
@@ -57,25 +58,6 @@ export const heal: StepKind<{ known: readonly string[] }> = {
     }
   },
 };
-
-/** While one replica's data differs, the sound replicas must stay, or the wrong data could become the majority's. */
-async function refuseLosingSoundData(layout: Layout, leaving: readonly string[]): Promise<void> {
-  const differing = await new StoreAdmin(layout).differing(everyPlace(layout));
-  const staying = differing.find(({ name }) => !leaving.includes(name));
-  if (staying === undefined || leaving.every((name) => differing.some((each) => each.name === name))) return;
-  throw new UserError(
-    `the data of ${staying.name} differs from that of the others. First run \`kuorum replace ${staying.name}\``,
-  );
-}
-
-/** A new member copies the leader's data, so the leader must not be a member whose data differs. */
-async function leadWithSoundData(layout: Layout): Promise<void> {
-  const admin = new StoreAdmin(layout);
-  const places = everyPlace(layout);
-  const differing = await admin.differing(places);
-  if (differing.length > 0)
-    await admin.handOver(places.flatMap((each) => (differing.includes(each) ? [] : each.peerUrl)));
-}
 
 export const addLearner: StepKind<{ replica: string }> = {
   changesMembers: true,
