@@ -133,6 +133,8 @@ export function findingOf({ name, id, log, damage }: Replica): Finding {
     confState,
     commitConfState: confState,
     members: new Map(members.map((each) => [String(each.id), each])),
+    isRejected: false,
+    differing: [],
   };
   return { name, found: survivor as unknown as Survivor };
 }
