@@ -26,7 +26,7 @@ export const hasBody = ({ headers }: IncomingMessage): boolean =>
   headers['transfer-encoding'] !== undefined || Number(headers['content-length'] ?? 0) > 0;
 
 /**
- * The `shouldUpgradeCallback` for every server that handles upgrades. A request with a body is served as an ordinary
- * one. Otherwise Node.js would hand over a stream that is not a socket, and the body would be ignored.
+ * The `shouldUpgradeCallback` for every server that handles upgrades. The server treats a request with a body as an
+ * ordinary one. Otherwise Node.js would hand over a stream that is not a socket, and we would ignore the body.
  */
 export const mayUpgrade = (request: IncomingMessage): boolean => !hasBody(request);

@@ -32,16 +32,18 @@ const dependentsOf = (files: readonly string[]): string[] => [
 const replacingText = (files: readonly string[]): string =>
   `New keys keep the cluster's data, but invalidate ${dependentsOf(files).join(' and ')}`;
 
+const replacingCommand = (dir: string, names: readonly string[]): string =>
+  ['kuorum down', ...names.map((name) => `rm ${shellQuote(dir)}/${name}.*`), 'kuorum up'].join(' && ');
+
 /** The CAs are made together, so they usually expire together. */
 function expiryOf(dir: string, nowMs: number): Finding | undefined {
   const expired = caNames.filter((name) => Date.parse(readCertificate(dir, name)?.validTo ?? '') < nowMs);
   if (expired.length === 0) return undefined;
   const files = expired.map((name) => `${name}.crt`);
-  const mend = ['kuorum down', ...expired.map((name) => `rm ${shellQuote(dir)}/${name}.*`), 'kuorum up'].join(' && ');
   return fault(
     'certificates',
     `expired, unless this machine's clock is wrong: ${files.join(', ')}. ${replacingText(files)}`,
-    mend,
+    replacingCommand(dir, expired),
   );
 }
 
@@ -68,8 +70,7 @@ export function checkAuthorities(layout: Layout, isRunning: boolean, nowMs = sys
   const rejoin = others.length > 0 ? '. The workers must join again' : '';
   const replacing = `${replacingText(files)}${rejoin}`;
   if (damaged.length > 0 || isRunning) {
-    const removals = damaged.map((name) => `rm ${shellQuote(dir)}/${name}.*`);
-    const mend = ['kuorum down', ...removals, 'kuorum up'].join(' && ');
+    const mend = replacingCommand(dir, damaged);
     return fault('certificates', `${problem}. Restore the originals if you have them. ${replacing}`, mend);
   }
   // an existing kubeconfig shows that the certificates once existed, and were lost
